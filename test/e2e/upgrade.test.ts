@@ -1,19 +1,16 @@
 // A cluster of the version before format 4 becomes one of today's, process by process: frameworks go on launching tasks, the
 // running ones are adopted, and the log rises to the new format when the last old master is gone.
-import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, rename, rm, symlink } from "node:fs/promises";
+import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { contentOf, effectiveEntries } from "../../src/host/log-folder.ts";
 import { FORMAT_VERSION } from "../../src/state/migrations/index.ts";
 import { eventually, startTestCluster, statusOf, type TestCluster } from "../support/cluster.ts";
 import { HandScheduler } from "../support/hand-scheduler.ts";
+import { CHECKOUT, commandOf, unpackVersion } from "../support/old-version.ts";
 
 const OLD_VERSION = "af42ffb";
-const TODAY = join(import.meta.dirname, "../..");
-const run = promisify(execFile);
 
 let folder: string;
 let cluster: TestCluster;
@@ -22,12 +19,8 @@ const fallen: string[] = [];
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-upgrade-"));
-  await install(await oldVersion());
-  const command = [
-    process.execPath,
-    "--disable-warning=ExperimentalWarning",
-    join(folder, "installed/src/cli/main.ts"),
-  ];
+  await install(await unpackVersion(OLD_VERSION, join(folder, "old")));
+  const command = commandOf(join(folder, "installed"));
   const masterFlags = ["--snapshot-interval", "20"];
   cluster = await startTestCluster({ masters: 3, agents: 1, masterFlags, command });
   cluster.onUnexpectedExit(({ name }) => void fallen.push(name));
@@ -41,22 +34,6 @@ afterAll(async () => {
   await cluster?.destroy();
   await rm(folder, { recursive: true, force: true });
 });
-
-/** Its sources, with the packages of today. @throws Error if the repository does not go back to it */
-async function oldVersion(): Promise<string> {
-  const old = join(folder, "old");
-  await mkdir(old);
-  const archive = join(folder, "old.tar");
-  await run("git", ["-C", TODAY, "archive", "--output", archive, OLD_VERSION, "src", "package.json"]).catch(
-    (cause: unknown) => {
-      const why = `the history lacks ${OLD_VERSION}: this test needs a clone with the full history`;
-      throw new Error(`${why} (git fetch --unshallow)`, { cause });
-    },
-  );
-  await run("tar", ["-xf", archive, "-C", old]);
-  await symlink(join(TODAY, "node_modules"), join(old, "node_modules"));
-  return old;
-}
 
 /** What is started from now on is of this version. */
 async function install(version: string): Promise<void> {
@@ -97,7 +74,7 @@ test("masters and the agent are replaced one by one; no task is lost, and the fo
     }
   })();
 
-  await install(TODAY);
+  await install(CHECKOUT);
   for (const master of cluster.masters) {
     expect(await formatsOf("m1")).toEqual([]);
     await master.end("SIGTERM");
