@@ -11,7 +11,7 @@ export type { Migration } from "./migration.ts";
 export { isOfThisFormat } from "./old-digests.ts";
 
 /** The newest: written as soon as all masters of the group can read it. */
-export const FORMAT_VERSION = 6;
+export const FORMAT_VERSION = 7;
 
 /** What masters of the oldest version read that may still be in the group. */
 export const OLDEST_FORMAT_WRITTEN = 3;
