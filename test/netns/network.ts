@@ -32,13 +32,17 @@ export interface LabNetwork {
   destroy(): Promise<void>;
 }
 
-/** @param lab prefix of the namespaces' names */
-export async function createNetwork(lab: string, hosts: readonly string[]): Promise<LabNetwork> {
+/** @param lab prefix of the namespaces' names @param prefix the first three bytes of the hosts' addresses */
+export async function createNetwork(
+  lab: string,
+  hosts: readonly string[],
+  prefix = PREFIX,
+): Promise<LabNetwork> {
   const bridge = namespaceOf(lab, "bridge");
   await run("ip", ["netns", "add", bridge]);
   await run("ip", ["-netns", bridge, "link", "add", "br0", "type", "bridge"]);
   await run("ip", ["-netns", bridge, "link", "set", "br0", "up"]);
-  const address = (host: string) => `${PREFIX}.${hosts.indexOf(host) + 1}`;
+  const address = (host: string) => `${prefix}.${hosts.indexOf(host) + 1}`;
   for (const host of hosts) await addHost(lab, host, address(host));
   let faulty = new Map<string, string>();
   let droppedBefore = 0;

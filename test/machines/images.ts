@@ -1,0 +1,42 @@
+// Stand-ins for the public images that the manual names, built from this machine's busybox and served by a real registry.
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { buildBusyboxArchive } from "../../src/host/busybox-image.ts";
+import { eventually } from "../support/cluster.ts";
+import { startRegistry } from "../support/registry.ts";
+import type { Machine } from "./machine.ts";
+
+const PORT = 5000;
+
+function webServer(greeting: string): Readonly<Record<string, unknown>> {
+  const script = `mkdir /www; echo '${greeting}' > /www/index.html; trap exit TERM; httpd -f -p 80 -h /www & wait`;
+  return { Cmd: ["/bin/sh", "-c", script] };
+}
+
+const IMAGES = [
+  { name: "busybox", tag: "latest", config: {} },
+  { name: "nginx", tag: "latest", config: webServer("Welcome to nginx") },
+  { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
+];
+
+/** @returns the `hosts.toml` that makes this registry stand for all others */
+export async function serveImages(machine: Machine, directory: string): Promise<string> {
+  // The test cannot reach the machine's network, so it fills the storage through a registry on its own loopback.
+  const loader = await startRegistry(directory);
+  try {
+    for (const { name, tag, config } of IMAGES) {
+      const archive = join(directory, "image.tar");
+      await buildBusyboxArchive(archive, config);
+      await loader.push(archive, `library/${name}`, tag);
+    }
+  } finally {
+    await loader.stop();
+  }
+  const address = `${machine.address}:${PORT}`;
+  const storage = { filesystem: { rootdirectory: join(directory, "data") } };
+  const config = join(directory, "serve.yml");
+  await writeFile(config, JSON.stringify({ version: 0.1, storage, http: { addr: address } }));
+  const registry = machine.start("registry", ["docker-registry", "serve", config]);
+  await eventually("the registry to listen", () => registry.log().includes("listening on"));
+  return `server = "http://${address}"\n`;
+}

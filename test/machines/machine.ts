@@ -1,0 +1,155 @@
+// A machine made of namespaces, with its own network, hostname, process ids, /etc, /run and /var/lib. Programs run on it with
+// their default paths and ports. Every process on it ends with its init, and the init ends with the process that booted it.
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Ended } from "../support/tepui.ts";
+
+export type Environment = Readonly<Record<string, string>>;
+
+export interface MachineOptions {
+  readonly hostname: string;
+  readonly address: string;
+  /** Holds its files and the logs of its daemons. */
+  readonly directory: string;
+  /** Arguments that run a program in its network namespace. */
+  readonly network: readonly string[];
+  readonly nameserver: string;
+  /** Of every program on it. Nothing is inherited from the test. */
+  readonly env: Environment;
+}
+
+export interface ProgramOptions {
+  /** As the machine sees it; its home directory by default. */
+  readonly cwd?: string;
+  readonly env?: Environment;
+}
+
+export interface Daemon {
+  /** Standard output and standard error so far. */
+  log(): string;
+  /** Resolves when the process has exited. */
+  stop(signal?: NodeJS.Signals): Promise<void>;
+}
+
+/** $1 is the machine's directory. While the shell waits for `cat` it reaps orphans, as an init must. */
+const INIT = `set -e
+mount -t overlay overlay -o "lowerdir=/etc,upperdir=$1/etc,workdir=$1/etc-work" /etc
+mount --bind "$1/var-lib" /var/lib
+mount -t tmpfs tmpfs /run
+mount --make-rshared /
+hostname -F /etc/hostname
+echo booted
+cat
+exit`;
+
+export class Machine {
+  readonly hostname: string;
+  readonly address: string;
+  readonly home: string;
+  readonly #options: MachineOptions;
+  readonly #unshare: ChildProcess;
+  readonly #init: number;
+
+  static async boot(options: MachineOptions): Promise<Machine> {
+    const { directory, hostname, nameserver, network } = options;
+    for (const name of ["etc", "etc-work", "var-lib", "home", "logs"])
+      await mkdir(join(directory, name), { recursive: true });
+    const etc = { hostname, hosts: "127.0.0.1 localhost", "resolv.conf": `nameserver ${nameserver}` };
+    for (const [name, line] of Object.entries(etc))
+      await writeFile(join(directory, "etc", name), `${line}\n`);
+    const unshare = ["unshare", "--uts", "--ipc", "--mount", "--pid", "--kill-child", "--mount-proc"];
+    const [program = "", ...args] = [...network, ...unshare, "sh", "-c", INIT, "init", directory];
+    // In a session of its own, so that Ctrl-C leaves the shutdown to the caller.
+    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
+    await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+    const init = childOf(child);
+    if (init === undefined) throw new Error(`${hostname} did not boot`);
+    return new Machine(options, child, init);
+  }
+
+  private constructor(options: MachineOptions, unshare: ChildProcess, init: number) {
+    this.hostname = options.hostname;
+    this.address = options.address;
+    this.home = join(options.directory, "home");
+    this.#options = options;
+    this.#unshare = unshare;
+    this.#init = init;
+  }
+
+  /** Arguments that run a program on the machine. */
+  inside({ cwd = this.home, env = {} }: ProgramOptions = {}): readonly string[] {
+    const variables = Object.entries({ ...this.#options.env, HOME: this.home, ...env });
+    return [
+      ...["nsenter", `--target=${this.#init}`, "--net", "--uts", "--ipc", "--mount", "--pid"],
+      ...["env", "--ignore-environment", `--chdir=${cwd}`, ...variables.map((pair) => pair.join("="))],
+    ];
+  }
+
+  /** Where the test finds a file of the machine. */
+  path(absolute: string): string {
+    return `/proc/${this.#init}/root${absolute}`;
+  }
+
+  read(path: string): Promise<string> {
+    return readFile(this.path(path), "utf8");
+  }
+
+  async write(path: string, text: string, mode = 0o644): Promise<void> {
+    await mkdir(dirname(this.path(path)), { recursive: true });
+    await writeFile(this.path(path), text, { mode });
+  }
+
+  /** Runs a bash script to its end. */
+  async shell(script: string, options: ProgramOptions = {}): Promise<Ended> {
+    const [program = "", ...args] = [...this.inside(options), "bash", "--norc", "-c", script];
+    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+    const [stdout, stderr, [code, signal]] = await Promise.all([
+      child.stdout.setEncoding("utf8").toArray(),
+      child.stderr.setEncoding("utf8").toArray(),
+      once(child, "exit"),
+    ]);
+    return { code, signal, stdout: stdout.join(""), stderr: stderr.join("") };
+  }
+
+  /** @returns its standard output @throws Error with its output if it fails */
+  async run(script: string, options: ProgramOptions = {}): Promise<string> {
+    const { code, stdout, stderr } = await this.shell(script, options);
+    if (code !== 0) throw new Error(`${this.hostname}: ${script}: exit code ${code}\n${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** @param name of its log file */
+  start(name: string, command: readonly string[], options: ProgramOptions = {}): Daemon {
+    const file = join(this.#options.directory, "logs", `${name}.log`);
+    const log = openSync(file, "a");
+    const [program = "", ...args] = [...this.inside(options), ...command];
+    const nsenter = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
+    closeSync(log);
+    const exited = once(nsenter, "exit");
+    return {
+      log: () => readFileSync(file, "utf8"),
+      async stop(signal = "SIGTERM") {
+        // nsenter forks to enter the pid namespace, and forwards no signals.
+        const pid = childOf(nsenter);
+        if (pid !== undefined) process.kill(pid, signal);
+        await exited;
+      },
+    };
+  }
+
+  /** Kills every process on the machine at once. */
+  async powerOff(): Promise<void> {
+    if (childOf(this.#unshare) === undefined) return;
+    const exited = once(this.#unshare, "exit");
+    this.#unshare.stdin?.end();
+    await exited;
+  }
+}
+
+function childOf({ pid, exitCode, signalCode }: ChildProcess): number | undefined {
+  if (exitCode !== null || signalCode !== null) return undefined;
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"), 10) || undefined;
+}

@@ -1,0 +1,113 @@
+// A secured cluster as docs/deploy.md makes it: `tepui setup` on a workstation, its directories copied to three servers, and a
+// master, the services and an agent on each, started by the command lines of the generated systemd units.
+import { cp, readdir, rmdir } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { present } from "../../src/kernel/assert.ts";
+import { eventually } from "../support/cluster.ts";
+import { cgroupFolders } from "../support/leftovers.ts";
+import type { Daemon, Environment, Machine } from "./machine.ts";
+import { createSite, type Site } from "./site.ts";
+
+const START_TIMEOUT_MS = 100_000;
+/** A line that `tepui setup` prints for each directory. */
+const INSTALL_STEP = /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ systemctl enable --now (.+)$/gm;
+
+export interface SetupCluster extends Site {
+  /** The directory that `tepui setup` made. All machines see it. */
+  readonly production: string;
+  /** The variables of `production/admin/env`. */
+  readonly admin: Environment;
+  /** By hostname and unit, as in `host-1/tepui-agent`. */
+  readonly units: ReadonlyMap<string, Daemon>;
+  /** The variables of a user who has a new token and no certificate. */
+  user(principal: string, role: string): Promise<Environment>;
+}
+
+export interface SetupClusterOptions {
+  /** The `tepui` to install; the current one by default. */
+  readonly command?: readonly string[];
+}
+
+export async function startSetupCluster({ command }: SetupClusterOptions = {}): Promise<SetupCluster> {
+  const site = await createSite("setup", 3, command);
+  const { servers, workstation } = site;
+  const addresses = servers.map(({ address }) => address).join(",");
+  const steps = await workstation.run(`tepui setup production --masters ${addresses} --agents ${addresses}`);
+  const production = join(workstation.home, "production");
+  for (const [i, server] of servers.entries()) {
+    const file = join(production, `a${i + 1}`, "agent.json");
+    const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server) };
+    await workstation.write(file, JSON.stringify(settings, null, 2));
+  }
+  const units = await followSteps(site, steps);
+  const exports = (await workstation.read(join(production, "admin/env"))).matchAll(/^export (\w+)='(.*)'$/gm);
+  const admin: Environment = Object.fromEntries([...exports].map(([, name, value]) => [name, value]));
+  const asAdmin = (script: string) => workstation.run(script, { env: admin });
+  const cluster: SetupCluster = {
+    ...site,
+    ...{ production, admin, units },
+    async user(principal, role) {
+      const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...shared } = admin;
+      const token = await asAdmin(`tepui tokens create ${principal} --role ${role}`);
+      return { ...shared, TEPUI_TOKEN: token.trim() };
+    },
+    async destroy() {
+      await site.destroy();
+      for (const server of servers) await removeCgroups(workDirectory(site, server));
+    },
+  };
+  const isUp = async () => JSON.parse(await asAdmin("tepui agents list --json")).length === servers.length;
+  try {
+    await eventually("all agents to register", isUp, START_TIMEOUT_MS);
+    await eventually("the services to start", () => asAdmin("tepui service ls"), START_TIMEOUT_MS);
+  } catch (error) {
+    await cluster.destroy();
+    throw error;
+  }
+  return cluster;
+}
+
+function agentSettings(site: Site, server: Machine): object {
+  return { runtime: "containerd", resources: "cpus:4;mem:4096", "work-dir": workDirectory(site, server) };
+}
+
+/** An agent names its cgroups after this path, and all machines share one cgroup tree. */
+function workDirectory(site: Site, server: Machine): string {
+  return `/var/lib/tepui/${site.name}-${server.hostname}`;
+}
+
+/** Does what the `scp` and `systemctl` lines in the output of `tepui setup` would do. */
+export async function followSteps(site: Site, steps: string): Promise<ReadonlyMap<string, Daemon>> {
+  const units = new Map<string, Daemon>();
+  for (const [, from = "", host, to = "", files = ""] of steps.matchAll(INSTALL_STEP)) {
+    const machine = present(
+      [...site.servers, site.workstation].find(({ address }) => address === host),
+      `the machine ${host}`,
+    );
+    await cp(join(site.workstation.home, from), machine.path(to), { recursive: true });
+    for (const file of files.split(" "))
+      units.set(`${machine.hostname}/${basename(file, ".service")}`, await startUnit(machine, file));
+  }
+  return units;
+}
+
+/** Runs a unit's `ExecStart` with its `WorkingDirectory` and `Environment`. Unlike systemd it restarts nothing. */
+export async function startUnit(machine: Machine, file: string): Promise<Daemon> {
+  const unit = await machine.read(file);
+  const values = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1]?.split(" ") ?? [];
+  const env = Object.fromEntries(values("Environment").map((pair) => pair.split("=")));
+  const [cwd = "/"] = values("WorkingDirectory");
+  return machine.start(basename(file, ".service"), values("ExecStart"), { cwd, env });
+}
+
+/** Removes the empty cgroups that an agent leaves when its machine is powered off. */
+export async function removeCgroups(workDir: string): Promise<void> {
+  for (const runtime of ["process", "containerd"])
+    for (const root of await cgroupFolders(join(workDir, "runtime", runtime))) await removeCgroup(root);
+}
+
+async function removeCgroup(path: string): Promise<void> {
+  for (const entry of await readdir(path, { withFileTypes: true }))
+    if (entry.isDirectory()) await removeCgroup(join(path, entry.name));
+  await rmdir(path);
+}

@@ -1,0 +1,71 @@
+// Machines on a private network without a route out, each with `tepui` installed. No hostname resolves. The addresses are those
+// of the manual: the servers are 10.0.0.1, 10.0.0.2 and so on, and the workstation comes after them.
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { labName, removeLeftovers } from "../netns/leftovers.ts";
+import { createNetwork, type LabNetwork } from "../netns/network.ts";
+import { eventually, TEPUI_COMMAND } from "../support/cluster.ts";
+import { serveImages } from "./images.ts";
+import { Machine } from "./machine.ts";
+
+const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+export interface Site {
+  /** Unique on this machine. */
+  readonly name: string;
+  readonly directory: string;
+  readonly network: LabNetwork;
+  /** `host-1`, `host-2` and so on. Each runs containerd, which pulls from the workstation's registry. */
+  readonly servers: readonly Machine[];
+  readonly workstation: Machine;
+  /** Powers everything off and removes the directory, unless TEPUI_TEST_KEEP=1. */
+  destroy(): Promise<void>;
+}
+
+/** @param label distinguishes the sites of one process @param command the `tepui` to install */
+export async function createSite(label: string, serverCount: number, command = TEPUI_COMMAND): Promise<Site> {
+  await removeLeftovers();
+  const name = `${labName()}-${label}`;
+  const directory = join(tmpdir(), name);
+  const bin = join(directory, "bin");
+  await mkdir(bin, { recursive: true });
+  await writeFile(join(bin, "tepui"), launcherScript(command), { mode: 0o755 });
+  const hostnames = Array.from({ length: serverCount }, (_, i) => `host-${i + 1}`);
+  const network = await createNetwork(name, [...hostnames, "workstation"], "10.0.0");
+  const boot = (hostname: string) =>
+    Machine.boot({
+      hostname,
+      address: network.address(hostname),
+      directory: join(directory, hostname),
+      network: network.inside(hostname),
+      // Nothing listens there, so lookups fail at once.
+      nameserver: network.address("workstation"),
+      env: { PATH: `${bin}:${SYSTEM_PATH}`, LANG: "C.UTF-8" },
+    });
+  const workstation = await boot("workstation");
+  const servers = await Promise.all(hostnames.map(boot));
+  const registry = await serveImages(workstation, join(directory, "registry"));
+  await Promise.all(servers.map((server) => startContainerd(server, registry)));
+  async function destroy(): Promise<void> {
+    await Promise.all([workstation, ...servers].map((machine) => machine.powerOff()));
+    await network.destroy();
+    if (process.env.TEPUI_TEST_KEEP !== "1") await rm(directory, { recursive: true, force: true });
+  }
+  return { name, directory, network, servers, workstation, destroy };
+}
+
+/** A shell script that runs the command with the script's arguments. */
+export function launcherScript(command: readonly string[]): string {
+  return `#!/bin/sh\nexec ${command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ")} "$@"\n`;
+}
+
+async function startContainerd(server: Machine, registry: string): Promise<void> {
+  await server.write("/etc/containerd/certs.d/_default/hosts.toml", registry);
+  await server.write(
+    "/etc/containerd/config.toml",
+    'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n',
+  );
+  const containerd = server.start("containerd", ["containerd"]);
+  await eventually("containerd to start", () => containerd.log().includes("successfully booted"));
+}
