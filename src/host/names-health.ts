@@ -1,5 +1,5 @@
 // Health that Mesos does not know: services make checks of their own, and keep in their store, which every master has, what came
-// of them. Only instances that are checked and not healthy, and those that are so no more, are told on.
+// of them. Only instances that are checked and not healthy or not ready, and those that are so no more, are told on.
 import type { Change } from "../names/changes.ts";
 import type { StoreEvent } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -9,7 +9,8 @@ import { type Store, type StoreName, type Stores, storeIdOf } from "../state/sto
 const INSTANCES = "instance/";
 const HEALTHY = '"isHealthy":true';
 const UNHEALTHY = '"isHealthy":false';
-const RUNNING = '"condition":"Running"';
+const NOT_READY = '"isReady":false';
+const AT_REST = '"condition":"Scheduled"';
 /** In the definition that an instance has. */
 const CHECKED = '"healthChecks":[{';
 
@@ -66,7 +67,7 @@ export class ServicesHealth {
   #changeOf(store: StoreName, known: Store | undefined, key: string, value: string): Change | null {
     if (!key.startsWith(INSTANCES)) return null;
     const place = `${storeIdOf(store)}/${key}`;
-    const isDoubtful = value.includes(UNHEALTHY) || isUnproven(value, known);
+    const isDoubtful = value.includes(UNHEALTHY) || value.includes(NOT_READY) || isUnproven(value, known);
     if (!isDoubtful && !this.#told.delete(place)) return null;
     if (isDoubtful) this.#told.add(place);
     const { owner, name } = store;
@@ -74,9 +75,9 @@ export class ServicesHealth {
   }
 }
 
-/** It runs and is checked, but nothing has come of it yet. */
+/** The instance has health checks and no result yet. This holds from its launch: DNS sees it run before the services do. */
 function isUnproven(value: string, known: Store | undefined): boolean {
-  if (!value.includes(RUNNING) || value.includes(HEALTHY)) return false;
+  if (value === "" || value.includes(AT_REST) || value.includes(HEALTHY)) return false;
   const [id, version] = [/"specId":"([^"]+)"/, /"specVersion":"([^"]+)"/].map(
     (field) => field.exec(value)?.[1],
   );

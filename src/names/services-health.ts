@@ -7,6 +7,7 @@ interface KeptInstance {
 
 interface KeptTask {
   readonly id?: unknown;
+  readonly isReady?: unknown;
   readonly health?: { readonly isHealthy?: unknown };
 }
 
@@ -41,9 +42,17 @@ export class ServicesHealth {
   }
 }
 
-function judgedIn(text: string): readonly { readonly id: string; readonly health: TaskHealth }[] {
-  return Object.values(read(text)?.tasks ?? {}).flatMap((task) => {
-    if (typeof task?.id !== "string" || task.health?.isHealthy === true) return [];
+interface Judged {
+  readonly id: string;
+  readonly health: TaskHealth;
+}
+
+function judgedIn(text: string): readonly Judged[] {
+  return Object.values(read(text)?.tasks ?? {}).flatMap((task): Judged[] => {
+    if (typeof task?.id !== "string") return [];
+    // Unlike a task that awaits its first health check, a task that is not ready is never used as a last resort.
+    if (task.isReady === false) return [{ id: task.id, health: "unhealthy" }];
+    if (task.health?.isHealthy === true) return [];
     return [{ id: task.id, health: task.health === undefined ? "unproven" : "unhealthy" }];
   });
 }

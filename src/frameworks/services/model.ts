@@ -73,7 +73,10 @@ export interface Instance {
 
 export interface Place {
   readonly agentId: string;
+  /** The agent's hostname, for constraints and display. */
   readonly host: string;
+  /** The agent's IP address, for connections. Older releases did not store it. */
+  readonly address?: string;
   readonly attributes: readonly AgentAttribute[];
   readonly region?: string;
   readonly zone?: string;
@@ -109,7 +112,7 @@ export interface InstanceTask {
   readonly health?: Health;
   /** By each of them, in their order, where an app has several; null before its first result. */
   readonly checks?: readonly (Health | null)[];
-  /** Of its readiness checks. */
+  /** False from its launch until its readiness checks pass; absent without such checks. */
   readonly isReady?: boolean;
 }
 

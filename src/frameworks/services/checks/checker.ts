@@ -1,16 +1,19 @@
 // Asks running tasks how they are, as their definitions say, and tells the core. Tasks are asked each at its own moment, so that ten
 // thousand of them are a steady trickle.
-import type { Clock, Random, Timer } from "../../../kernel/ports.ts";
+import { addressText } from "../../../kernel/address.ts";
+import type { Clock, Random, Timer, Tracer } from "../../../kernel/ports.ts";
 import { Turns } from "../../sdk/turns.ts";
 import type { Input } from "../core/inputs.ts";
 import type { Instance, InstanceTask, RunSpec, ServicesState } from "../model.ts";
 import type { Services } from "../parts.ts";
+import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import type { Ask } from "./ask.ts";
 import { CheckHealth, type Verdict } from "./check-health.ts";
 import { CHANGES_MS, CHECKS_AT_ONCE_MAX, FIRST_CHECKS_MS_MIN, RESULTS_MS } from "./limits.ts";
 import {
   type HealthQuestion,
   healthQuestions,
+  type Question,
   type ReadinessQuestion,
   readinessQuestions,
 } from "./questions.ts";
@@ -20,12 +23,15 @@ export interface CheckerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly ask: Ask;
+  readonly logger: Pick<Tracer, "warn">;
   readonly tell: (input: Input) => void;
 }
 
 /** What is asked of one task. */
 interface Checked {
+  readonly appId: string;
   readonly taskId: string;
+  readonly agentAddress: string | undefined;
   readonly timers: Set<Timer>;
   isOver: boolean;
 }
@@ -45,11 +51,13 @@ export class Checker {
   readonly #changed: Set<string> = new Set();
   readonly #results: Input[] = [];
   readonly #unlisten: () => void;
+  readonly #warn: Warn;
   #isStopped = false;
 
   constructor(options: CheckerOptions) {
     this.#options = options;
-    const { services } = options;
+    const { services, logger, clock } = options;
+    this.#warn = throttledWarnings(logger, () => clock.wallMs());
     this.#unlisten = services.listen(({ eventType, instanceId }) => {
       if (eventType === "instance_changed_event" && typeof instanceId === "string") this.#note(instanceId);
     });
@@ -77,7 +85,8 @@ export class Checker {
   #look(id: string, state: ServicesState): void {
     const instance = state.instances.get(id);
     const task = instance?.condition === "Running" ? Object.values(instance.tasks)[0] : undefined;
-    if (this.#checked.get(id)?.taskId === task?.id) return;
+    const checked = this.#checked.get(id);
+    if (checked?.taskId === task?.id && checked?.agentAddress === instance?.place?.address) return;
     this.#forget(id);
     const spec = state.versions.get(instance?.specId ?? "")?.get(instance?.specVersion ?? "");
     if (instance !== undefined && task !== undefined && spec !== undefined) this.#begin(instance, task, spec);
@@ -91,12 +100,18 @@ export class Checker {
     this.#checked.delete(id);
   }
 
-  #begin({ id, place }: Instance, task: InstanceTask, spec: RunSpec): void {
+  #begin({ id, specId, place }: Instance, task: InstanceTask, spec: RunSpec): void {
     if (place === undefined) return;
     const health = healthQuestions(spec, task, place);
     const readiness = task.isReady === true ? [] : readinessQuestions(spec, task, place);
     if (health.length + readiness.length === 0) return;
-    const checked: Checked = { taskId: task.id, timers: new Set(), isOver: false };
+    const checked: Checked = {
+      appId: specId,
+      taskId: task.id,
+      agentAddress: place.address,
+      timers: new Set(),
+      isOver: false,
+    };
     this.#checked.set(id, checked);
     for (const question of health) {
       const { intervalMs, graceMs } = question;
@@ -121,6 +136,7 @@ export class Checker {
     else if (verdict.kind === "unhealthy") {
       const { cause, isGivenUp } = verdict;
       this.#tell({ ...result, isHealthy: false, cause, isGivenUp });
+      this.#logFailure("health-check.failed", checked, question, cause);
     }
     this.#later(checked, this.#delay(asked, wasUp, verdict, attempt), () =>
       this.#askHealth(asked, attempt + 1),
@@ -148,10 +164,20 @@ export class Checker {
     );
     if (isReady || attempt === 1) this.#tell({ kind: "readiness", taskId: checked.taskId, isReady });
     if (isReady) return;
+    for (const [at, question] of questions.entries()) {
+      const answer = answers[at];
+      // Refused connections are normal during startup, so only probes at the full interval are logged.
+      if (answer?.kind !== "none" || soon(attempt, question.intervalMs) < question.intervalMs) continue;
+      this.#logFailure("readiness-check.failed", checked, question, answer.why);
+    }
     const intervalMs = Math.min(...questions.map((question) => question.intervalMs));
     this.#later(checked, soon(attempt, intervalMs), () =>
       this.#askReadiness(checked, questions, attempt + 1),
     );
+  }
+
+  #logFailure(event: string, { appId, taskId }: Checked, question: Question, error: string): void {
+    this.#warn(`${event} ${appId}`, event, { app: appId, taskId, address: addressText(question), error });
   }
 
   #later(checked: Checked, delayMs: number, action: () => Promise<void>): void {

@@ -1,5 +1,6 @@
 // Which checks of a task the services make themselves, and where: Marathon's HTTP, HTTPS and TCP checks, and its readiness checks.
 // Those of Mesos are its agent's business.
+import { ipVersionOf } from "../../../kernel/address.ts";
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
 import { isOnHost, portsOfApp } from "../placement/spec-ports.ts";
@@ -81,9 +82,12 @@ function indexOfPort(app: AppDefinition, { portName = "http-api" }: ReadinessChe
 function addressOf(
   app: AppDefinition,
   { hostPorts, ipAddresses }: InstanceTask,
-  { host }: Place,
+  place: Place,
   { port = 0, portIndex = 0, ipProtocol = "IPv4" }: AppHealthCheck,
 ): { readonly host: string; readonly port: number } | undefined {
+  const { address = place.host } = place;
+  // An agent advertises one address. If that is IPv4, only its hostname can lead to an IPv6 address.
+  const host = ipProtocol === "IPv6" && ipVersionOf(address) === 4 ? place.host : address;
   const own = ipAddresses.find(({ protocol }) => protocol === ipProtocol)?.ipAddress ?? host;
   const isBridged = app.networks.some(({ mode }) => mode === "container/bridge");
   if (port > 0) return { host: isBridged ? host : own, port };

@@ -35,6 +35,8 @@ export interface Core {
   readonly ready: Map<PathId, number>;
   /** Instances with tasks, by agent. */
   readonly onAgent: Map<string, Set<string>>;
+  /** The addresses that the instances on these agents have been updated to. */
+  readonly agentAddresses: Map<string, string>;
   /** Apps and pods of which one instance shall run on every agent, as they are now. */
   readonly everywhere: Map<PathId, RunSpec>;
   readonly runs: Map<string, Run>;
@@ -117,6 +119,7 @@ export function newCore(random: Random, placing: Core["placing"]): Core {
     waitingRoles: new WaitingRoles(),
     ready: new Map(),
     onAgent: new Map(),
+    agentAddresses: new Map(),
     everywhere: new Map(),
     runs: new Map(),
     deploymentOf: new Map(),

@@ -7,16 +7,8 @@ import { act, addTo, type Core, keep, specOf, takeFrom, tell } from "./core.ts";
 import { wantOffers } from "./demand.ts";
 import { aimOf, isAwaited } from "./deployments.ts";
 import { LAUNCH_SILENCE_MS_MAX, LITTER_MS_MAX } from "./limits.ts";
-import {
-  countOf,
-  graceSecondsOf,
-  hasHealthChecks,
-  hasReadinessChecks,
-  isChecked,
-  isOnEveryAgent,
-  roleOf,
-  versionOf,
-} from "./spec.ts";
+import { isServing } from "./serving.ts";
+import { countOf, graceSecondsOf, isOnEveryAgent, roleOf, versionOf } from "./spec.ts";
 
 /** One more that waits for a place. */
 export function createInstance(core: Core, spec: RunSpec): void {
@@ -76,6 +68,21 @@ function isOnItsWay(core: Core, old: Instance, next: Instance): boolean {
   const { spec, isReplacing } = aimOf(core, next.specId);
   if (spec === undefined || isReplacing) return false;
   return !isAwaited(core, next.specId) || (core.ready.get(next.specId) ?? 0) < countOf(spec);
+}
+
+/** Records the address of an agent in its instances. The event makes the health checker use the new address. */
+export function updateAgentAddress(core: Core, agentId: string, address: string): void {
+  if (core.agentAddresses.get(agentId) === address) return;
+  const ids = core.onAgent.get(agentId);
+  if (ids === undefined) return;
+  core.agentAddresses.set(agentId, address);
+  for (const id of ids) {
+    const instance = core.book.instances.get(id);
+    if (instance?.place === undefined || instance.place.address === address) continue;
+    const next = { ...instance, place: { ...instance.place, address } };
+    putInstance(core, next);
+    tellInstance(core, next);
+  }
 }
 
 /** A detail that a new leader learns by itself: it is not worth an entry in the store. */
@@ -155,16 +162,7 @@ export function hasVolumes({ place }: Instance): boolean {
 export function isReady(core: Core, instance: Instance): boolean {
   if (instance.condition !== "Running") return false;
   const spec = specOf(core, instance);
-  if (spec === undefined) return true;
-  if (hasReadinessChecks(spec) && !Object.values(instance.tasks).every(({ isReady }) => isReady === true))
-    return false;
-  return !hasHealthChecks(spec) || isHealthy(spec, instance);
-}
-
-function isHealthy(spec: RunSpec, { tasks }: Instance): boolean {
-  return Object.entries(tasks).every(
-    ([container, { health }]) => !isChecked(spec, container) || health?.isHealthy === true,
-  );
+  return spec === undefined || isServing(spec, instance);
 }
 
 /** When it was started, or made where it was not: its age for those that choose by it. */
@@ -203,6 +201,7 @@ function index(core: Core, old: Instance | undefined, next: Instance | undefined
   const [from, to] = [agentOf(old), agentOf(next)];
   if (from === to) return;
   if (from !== undefined && old !== undefined) takeFrom(core.onAgent, from, old.id);
+  if (from !== undefined && !core.onAgent.has(from)) core.agentAddresses.delete(from);
   if (to !== undefined && next !== undefined) addTo(core.onAgent, to, next.id);
 }
 

@@ -6,7 +6,7 @@ import type { OfferRest, Placement } from "../parts.ts";
 import { release } from "../placement/release.ts";
 import { act, addTo, type Core, endPart, instancesOf, type Left, leftBy, specOf } from "./core.ts";
 import { isDelayed } from "./demand.ts";
-import { hasVolumes, isAtRest, newInstance, putInstance } from "./instances.ts";
+import { hasVolumes, isAtRest, newInstance, putInstance, updateAgentAddress } from "./instances.ts";
 import { isAgentLeaving } from "./leaving.ts";
 import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "./limits.ts";
 import { configOf, hasConstraints, isResident, roleOf } from "./spec.ts";
@@ -24,6 +24,9 @@ interface Open {
 
 export function takeOffers(core: Core, offers: readonly Offer[]): void {
   core.demand.heardAt = core.nowMs;
+  for (const { agent_id, url } of offers) {
+    if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
+  }
   const open = offers.map(
     (offer): Open => ({
       rest: { offer, left: offer.resources },

@@ -2,7 +2,9 @@
 // said there, so everything that speaks TCP will do.
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { addressText } from "../../../kernel/address.ts";
 import type { Tracer } from "../../../kernel/ports.ts";
+import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import {
   INGRESS_CONNECT_MS_MAX,
   INGRESS_CONNECTIONS_MAX,
@@ -13,7 +15,9 @@ import {
 import type { Target, Targets } from "./targets.ts";
 
 interface OpenPort {
+  readonly port: number;
   readonly server: Server;
+  readonly warn: Warn;
   targets: readonly Target[];
   /** Of the next connection. */
   next: number;
@@ -25,11 +29,13 @@ const ASKED_WHEN_SILENT = { keepAlive: true, keepAliveInitialDelay: INGRESS_SILE
 export class Ingress {
   readonly #host: string;
   readonly #tracer: Tracer;
+  readonly #warn: Warn;
   readonly #open = new Map<number, OpenPort>();
 
   constructor(host: string, tracer: Tracer) {
     this.#host = host;
     this.#tracer = tracer;
+    this.#warn = throttledWarnings(tracer, () => performance.now());
   }
 
   /** Connections that are under way go on, wherever they lead. */
@@ -61,11 +67,11 @@ export class Ingress {
         takeOn(open, client, INGRESS_ROUNDS);
       },
     );
-    const open: OpenPort = { server, targets, next: 0 };
+    const open: OpenPort = { port, server, warn: this.#warn, targets, next: 0 };
     this.#open.set(port, open);
     server.maxConnections = INGRESS_CONNECTIONS_MAX;
     server.on("error", (error: NodeJS.ErrnoException) => {
-      this.#tracer.warn("ingress.port-not-opened", { port, error: error.message });
+      this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: error.message });
       this.#open.delete(port);
     });
     // One that takes its place may begin before it ends.
@@ -77,31 +83,44 @@ export class Ingress {
 
 /** Where no instance takes the connection, those of the next look may. */
 function takeOn(open: OpenPort, client: Socket, rounds: number): void {
-  const { targets, next } = open;
+  const { port, targets, next } = open;
   open.next++;
   const first = targets.length === 0 ? 0 : next % targets.length;
-  passOn(client, [...targets.slice(first), ...targets.slice(0, first)], () => {
+  passOn(open, client, [...targets.slice(first), ...targets.slice(0, first)], () => {
     if (rounds > 1) setTimeout(() => takeOn(open, client, rounds - 1), INGRESS_LOOK_MS);
-    else client.destroy();
+    else {
+      open.warn(`none ${port}`, "ingress.no-instance", { port, instances: targets.length });
+      client.destroy();
+    }
   });
 }
 
 /** To the first that takes the connection. @param onNone there is none */
-function passOn(client: Socket, [target, ...others]: readonly Target[], onNone: () => void): void {
+function passOn(
+  open: OpenPort,
+  client: Socket,
+  [target, ...others]: readonly Target[],
+  onNone: () => void,
+): void {
   if (client.destroyed) return;
   if (target === undefined) {
     onNone();
     return;
   }
   const instance = connect({ ...target, allowHalfOpen: true, ...ASKED_WHEN_SILENT });
-  const failed = (): void => {
+  const failed = (error: string): void => {
+    const address = addressText(target);
+    open.warn(address, "ingress.connect-failed", { port: open.port, address, error });
     instance.destroy();
-    passOn(client, others, onNone);
+    passOn(open, client, others, onNone);
   };
-  const timer = setTimeout(failed, INGRESS_CONNECT_MS_MAX);
-  const giveUp = (): void => {
+  const timer = setTimeout(
+    () => failed(`timeout after ${INGRESS_CONNECT_MS_MAX} ms`),
+    INGRESS_CONNECT_MS_MAX,
+  );
+  const giveUp = (error: Error): void => {
     clearTimeout(timer);
-    failed();
+    failed(error.message);
   };
   instance.once("error", giveUp);
   instance.once("connect", () => {

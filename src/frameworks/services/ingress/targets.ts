@@ -1,11 +1,14 @@
-// Where the ports of apps lead: to their instances that run and are healthy.
+// Maps the service ports of apps to their instances that are healthy and ready.
+import type { Backend } from "../api/shown/backends.ts";
 import { INGRESS_LABEL } from "../core/spec.ts";
 
-/** What of the answer is looked at. */
+/** The fields of the response that the ingress reads. */
 export interface IngressApp {
-  readonly healthChecks?: readonly unknown[];
   readonly container?: { readonly portMappings?: readonly IngressPort[] };
   readonly portDefinitions?: readonly IngressPort[];
+  /** Absent while services of an older release are active. The remaining fields are read only then. */
+  readonly backends?: readonly Backend[];
+  readonly healthChecks?: readonly unknown[];
   readonly tasks?: readonly {
     readonly host: string;
     readonly ports: readonly number[];
@@ -25,32 +28,42 @@ export interface Target {
   readonly port: number;
 }
 
-/** By port. One without instances leads nowhere, and is there. */
+/** By service port. A port without targets is still opened. */
 export type Targets = ReadonlyMap<number, readonly Target[]>;
 
-/** Of the services' API: apps that have the label. */
-export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks`;
+/** Lists the apps that have the label. */
+export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends`;
 
 export function targetsOf(apps: readonly IngressApp[]): Targets {
   const targets = new Map<number, Target[]>();
-  for (const { container, portDefinitions, healthChecks = [], tasks = [] } of apps) {
-    const healthy = tasks.filter(({ state, healthCheckResults: results = [] }) => {
-      const isWell = results.length > 0 ? results.every(({ alive }) => alive) : healthChecks.length === 0;
-      return state === "TASK_RUNNING" && isWell;
-    });
-    for (const [at, { servicePort, port = 0, protocol = "tcp" }] of (
-      container?.portMappings ??
-      portDefinitions ??
-      []
-    ).entries()) {
-      const own = servicePort ?? port;
-      if (own === 0 || !protocol.includes("tcp")) continue;
-      const places = healthy.flatMap(({ host, ports }) => {
-        const hostPort = ports[at];
-        return hostPort === undefined ? [] : [{ host, port: hostPort }];
-      });
-      targets.set(own, [...(targets.get(own) ?? []), ...places]);
+  for (const app of apps) {
+    const ports = app.container?.portMappings ?? app.portDefinitions ?? [];
+    const backends = app.backends ?? backendsFromTasks(app, ports);
+    for (const each of ports) {
+      const servicePort = servicePortOf(each);
+      if (servicePort === 0 || !(each.protocol ?? "tcp").includes("tcp")) continue;
+      const own = backends.filter((backend) => backend.servicePort === servicePort);
+      targets.set(servicePort, [
+        ...(targets.get(servicePort) ?? []),
+        ...own.map(({ host, port }) => ({ host, port })),
+      ]);
     }
   }
   return targets;
+}
+
+function servicePortOf({ servicePort, port = 0 }: IngressPort): number {
+  return servicePort ?? port;
+}
+
+function backendsFromTasks(
+  { healthChecks = [], tasks = [] }: IngressApp,
+  ports: readonly IngressPort[],
+): readonly Backend[] {
+  const servicePorts = ports.map(servicePortOf);
+  return tasks.flatMap(({ host, ports: hostPorts, state, healthCheckResults: results = [] }) => {
+    const isHealthy = results.length > 0 ? results.every(({ alive }) => alive) : healthChecks.length === 0;
+    if (state !== "TASK_RUNNING" || !isHealthy) return [];
+    return hostPorts.map((port, at) => ({ servicePort: servicePorts[at] ?? 0, host, port }));
+  });
 }

@@ -1,6 +1,6 @@
 // An offer and an instance: the operations that launch it there, or why not, in the order in which Marathon asks.
 import type { Offer } from "../../../contract/types.ts";
-import { configOf } from "../core/spec.ts";
+import { configOf, hasReadinessChecks } from "../core/spec.ts";
 import type { Place, RejectReason, RunSpec } from "../model.ts";
 import type { OfferRest, PlaceInstance, Placement, PlacementRequest } from "../parts.ts";
 import { launchApp } from "./app-task.ts";
@@ -87,6 +87,8 @@ function placeAt(
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...taken, offer, request, secretOf };
   const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
+  // Stored before the launch, so DNS never sees the task running without this mark.
+  const readiness = hasReadinessChecks(spec) ? { isReady: false } : {};
   return {
     kind: "placed",
     operations: [...taken.operations, launch.operation],
@@ -94,7 +96,7 @@ function placeAt(
     tasks: Object.fromEntries(
       Object.entries(launch.tasks).map(([name, task]) => [
         name,
-        { ...task, ipAddresses: [], stagedAt: nowMs },
+        { ...task, ...readiness, ipAddresses: [], stagedAt: nowMs },
       ]),
     ),
     rest: { offer, left: rest.resources },

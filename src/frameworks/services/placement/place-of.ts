@@ -4,9 +4,11 @@ import type { AgentAttribute, Place } from "../model.ts";
 
 export function placeOf(offer: Offer): Place {
   const { region, zone } = offer.domain?.fault_domain ?? {};
+  const address = offer.url?.address.ip;
   return {
     agentId: offer.agent_id.value,
     host: offer.hostname,
+    ...(address === undefined ? {} : { address }),
     attributes: (offer.attributes ?? []).map(attributeOf),
     ...(region === undefined ? {} : { region: region.name }),
     ...(zone === undefined ? {} : { zone: zone.name }),

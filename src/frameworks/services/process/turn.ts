@@ -96,6 +96,7 @@ export class Turn {
       clock,
       random,
       ask: parts.ask,
+      logger: tracer,
       tell: (result) => void services.take(result).catch(() => undefined),
     });
     this.#scheduler.start();

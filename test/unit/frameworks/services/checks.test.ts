@@ -62,6 +62,7 @@ class Checked {
   readonly clock = new VirtualClock();
   readonly asked: Question[] = [];
   readonly told: Input[] = [];
+  readonly logged: object[] = [];
   answer: Answer | undefined = up;
   #state: ServicesState;
   #listener: (event: MarathonEvent) => void = () => undefined;
@@ -83,6 +84,7 @@ class Checked {
         this.asked.push(question);
         return Promise.resolve(this.answer ?? { kind: "none", why: "?" });
       },
+      logger: { warn: (event, fields) => void this.logged.push({ event, ...fields }) },
       tell: (input) => void this.told.push(input),
     });
   }
@@ -168,6 +170,22 @@ test("one that was up has no grace, also for the next active process; a good ans
   await checked.clock.advance(20_000);
   const told = checked.told.map((input) => input.kind === "health" && (input.isGivenUp ?? input.isHealthy));
   expect(told).toEqual([false, false, true, false, false]);
+});
+
+test("probes move to the agent's address once it is known, and failures are logged once a minute", async () => {
+  const healthChecks = [{ ...http, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 }];
+  const checked = new Checked({ healthChecks, networks: [{ mode: "container/bridge" }] });
+  checked.change({
+    place: { agentId: "a", host: "agent", address: "192.0.2.7", attributes: [], volumes: [] },
+  });
+  checked.answer = down;
+  await checked.clock.advance(95_000);
+  expect(checked.asked.map(({ host }) => host)).toEqual(Array(9).fill("192.0.2.7"));
+  const line = { event: "health-check.failed", app: "/web", taskId: "t", address: "192.0.2.7:31000" };
+  expect(checked.logged).toEqual([
+    { ...line, error: "connection refused" },
+    { ...line, error: "connection refused", suppressed: 5 },
+  ]);
 });
 
 test("with ignoreHttp1xx such an answer says nothing", async () => {

@@ -49,8 +49,10 @@ async function answer(port: number, body = ""): Promise<string> {
   }
 }
 
-test("a port leads to all instances in turn, past those that are gone", async () => {
-  const ingress = new Ingress(HOST, silentTracer);
+test("a port leads to all instances in turn, past those that are gone, which are logged once", async () => {
+  const logged: object[] = [];
+  const warn = (event: string, fields?: object) => void logged.push({ event, ...fields });
+  const ingress = new Ingress(HOST, { ...silentTracer, warn });
   ends.push(() => ingress.close());
   const [port, gone] = [await freePort(), { host: HOST, port: await freePort() }];
   ingress.lead(new Map([[port, [await instance("a"), gone, await instance("b")]]]));
@@ -58,6 +60,8 @@ test("a port leads to all instances in turn, past those that are gone", async ()
   expect(answers).toEqual(new Set(["a", "b"]));
   const long = "x".repeat(1_000_000);
   expect((await answer(port, long)).slice(1)).toBe(long);
+  const error = expect.stringContaining("ECONNREFUSED");
+  expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${gone.port}`, error }]);
 });
 
 test("whoever comes while no instance is there waits for the next one", async () => {
@@ -92,7 +96,7 @@ test("a client that is slow to take an answer gets it whole, though the instance
   expect(taken.join("")).toBe("firstlast");
 });
 
-test("only instances that run and are healthy are led to, at the ports of their hosts", () => {
+test("with services that report no backends, the targets are the tasks that run and are healthy", () => {
   const task = (host: string, state: string, alive?: boolean) => ({
     ...{ host, state, ports: [31_000, 31_001] },
     ...(alive === undefined ? {} : { healthCheckResults: [{ alive }] }),

@@ -2,11 +2,19 @@
 import { showApp } from "../../definitions/index.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { ServicesState } from "../../model.ts";
+import { backendsOf } from "./backends.ts";
 import { deploymentsBySpec, readinessOf } from "./deployments.ts";
 import { taskCountsOf, taskStatsOf } from "./statistics.ts";
 import { shownFailure, shownTasksOf } from "./tasks.ts";
 
-export type AppPart = "counts" | "deployments" | "readiness" | "tasks" | "lastTaskFailure" | "taskStats";
+export type AppPart =
+  | "counts"
+  | "deployments"
+  | "readiness"
+  | "backends"
+  | "tasks"
+  | "lastTaskFailure"
+  | "taskStats";
 
 /** `failures` is the older name of three. */
 const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
@@ -16,6 +24,7 @@ const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
   readiness: ["readiness"],
   lastTaskFailure: ["lastTaskFailure"],
   counts: ["counts"],
+  backends: ["backends"],
   taskStats: ["taskStats"],
 };
 
@@ -44,6 +53,7 @@ export class AppViewer {
       ...(parts.has("counts") ? this.#counts(app) : {}),
       ...(parts.has("deployments") ? { deployments: this.#deploymentsOf(app) } : {}),
       ...(parts.has("readiness") ? { readinessCheckResults: this.#readiness(app) } : {}),
+      ...(parts.has("backends") ? { backends: backendsOf(state, app) } : {}),
       ...(parts.has("tasks") ? { tasks: shownTasksOf(state, app.id) } : {}),
       ...(parts.has("lastTaskFailure") && failure !== undefined
         ? { lastTaskFailure: shownFailure(app.id, failure) }

@@ -34,14 +34,16 @@ export function deploymentsBySpec({ deployments }: ServicesState): ReadonlyMap<P
   return bySpec;
 }
 
-/** Of the instances that a deployment has started, as far as their checks have answered. */
+/** Of the instances that a deployment has started, once they run. */
 export function readinessOf(state: ServicesState, specId: PathId): readonly object[] {
   const spec = state.wanted.specs.get(specId);
   const [check] = spec?.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];
   if (check === undefined) return [];
   return instancesOf(state, specId).flatMap(({ tasks }) =>
-    Object.values(tasks).flatMap(({ id, isReady }) =>
-      isReady === undefined ? [] : { name: check.name ?? "readinessCheck", taskId: id, ready: isReady },
+    Object.values(tasks).flatMap(({ id, isReady, startedAt }) =>
+      isReady === undefined || startedAt === undefined
+        ? []
+        : { name: check.name ?? "readinessCheck", taskId: id, ready: isReady },
     ),
   );
 }
