@@ -40,7 +40,7 @@ export const probes: readonly Probe[] = [
     ask: ({ master }, bytes) => post(master, "/api/v1", VERSION_CALL.padEnd(bytes)),
   },
   {
-    ...{ room: "api", name: "REQUEST_HEAD_BYTES_MAX", margin: 1_024 },
+    ...{ room: "contract", name: "REQUEST_HEAD_BYTES_MAX", margin: 1_024 },
     ask: ({ master }, bytes) => send(master, "/version", { "X-Fill": "x".repeat(bytes) }, null),
   },
   {

@@ -78,14 +78,8 @@ export const REDIRECTS_AT_ONCE_MAX = 3;
 /** A connection that holds more unsent bytes is given up. */
 export const CONNECTION_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Request line and headers together; more is a 431. Bytes. */
-export const REQUEST_HEAD_BYTES_MAX = 16 * 1024;
-/** A request whose headers are not there so long after its first byte is a 408. Milliseconds. */
-export const REQUEST_HEAD_TIMEOUT_MS = 60_000;
-/** A request that is not there as a whole so long after its first byte is a 408. Milliseconds. */
-export const REQUEST_TIMEOUT_MS = 300_000;
-/** HTTP connections, idle ones too, which stay open: an executor has two. Further ones are closed as they come. */
-export const CONNECTIONS_MAX = 20_000;
+/** HTTP connections, idle ones too, which stay open: an executor has two. Further ones get a 503. */
+export const AGENT_CONNECTIONS_MAX = 20_000;
 /** Body of one executor call. Bytes. */
 export const REQUEST_BYTES_MAX = 8 * 1024 * 1024;
 /** Frameworks that have nothing on the agent any more and are still listed (Mesos: 50); who ended first goes first. */

@@ -211,10 +211,7 @@ class HttpApi implements Api {
   private newServer(tls: TlsPort | undefined): Server {
     const server = newHttpServer(
       {
-        maxHeaderSize: limits.REQUEST_HEAD_BYTES_MAX,
-        headersTimeout: limits.REQUEST_HEAD_TIMEOUT_MS,
-        requestTimeout: limits.REQUEST_TIMEOUT_MS,
-        connectionsMax: limits.CONNECTIONS_MAX,
+        connections: { name: "CONNECTIONS_MAX", max: limits.CONNECTIONS_MAX },
         shouldUpgradeCallback: (request) => isAgentConnection(request) || joinsSession(request),
         tls,
       },

@@ -14,13 +14,7 @@ export const UNMEASURED_BODY_BYTES_MAX = 64 * 1024;
 export const STATUS_BYTES_MAX = 1024 * 1024;
 /** What is left of the text then. */
 export const STATUS_TEXT_CHARACTERS_MAX = 64 * 1024;
-/** Request line and headers together; more is a 431. Bytes. */
-export const REQUEST_HEAD_BYTES_MAX = 32 * 1024;
-/** A request whose headers are not there so long after its first byte is a 408. Milliseconds. */
-export const REQUEST_HEAD_TIMEOUT_MS = 30_000;
-/** A request that is not there as a whole so long after its first byte is a 408. Milliseconds. */
-export const REQUEST_TIMEOUT_MS = 60_000;
-/** HTTP connections, idle ones too, which stay open. Further ones are closed as they come. */
+/** HTTP connections, idle ones too, which stay open. Further ones get a 503. */
 export const CONNECTIONS_MAX = 60_000;
 
 /** Between two HEARTBEAT events of a stream. Milliseconds. */

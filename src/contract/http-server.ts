@@ -1,48 +1,43 @@
-// The HTTP server under masters and agents: how long it waits for whom. Clients of Mesos keep connections for their next
+// The HTTP server under every port, with the limits that all of them share. Clients of Mesos keep connections for their next
 // call, and take the end of one for the end of the other side; so a connection on which nothing is under way stays, whether
 // it has served a request yet or not. Only a request that has begun to arrive has to be there in time.
 import type { ServerOptions } from "node:http";
 import { Socket } from "node:net";
-import { SILENT_PEER_PROBE_MS } from "./limits.ts";
-import { IncomingMessage, maxHeaderSize, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
+import {
+  REQUEST_HEAD_BYTES_MAX,
+  REQUEST_HEAD_TIMEOUT_MS,
+  REQUEST_TIMEOUT_MS,
+  SILENT_PEER_PROBE_MS,
+} from "./limits.ts";
+import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
   "this port speaks HTTPS only: call it by https://, or if you use Tepui's own programs set TEPUI_CA to the file of its authority\n";
 
-export interface HttpServerOptions
-  extends Omit<ServerOptions, "keepAlive" | "keepAliveInitialDelay" | "keepAliveTimeout" | "noDelay"> {
-  /** From the first byte of a request to the end of its headers; then it is a 408. Milliseconds. */
-  readonly headersTimeout: number;
-  /** From the first byte of a request to its last; then it is a 408. Milliseconds. */
-  readonly requestTimeout: number;
-  /** Further connections are answered with a 503, or closed as they come where they may be encrypted. */
-  readonly connectionsMax: number;
-  /** As refusals call the four bounds; by the constants of masters and agents if left out. */
-  readonly boundNames?: BoundNames;
+export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback"> {
+  readonly connections: ConnectionLimit;
+  /** Replaces both request timeouts, for tests. Milliseconds. */
+  readonly timeoutMs?: number;
   /** Whether the request under way on a connection may take as long as it likes; none may if left out. */
   readonly lasts?: (socket: Socket) => boolean;
   /** Plain HTTP if left out. */
   readonly tls?: TlsPort | undefined;
 }
 
-export interface BoundNames {
-  readonly headBytes: string;
-  readonly headTimeout: string;
-  readonly timeout: string;
-  readonly connections: string;
+/** Further connections get a 503 that names the limit. */
+interface ConnectionLimit {
+  readonly name: string;
+  readonly max: number;
 }
 
-const BOUND_NAMES: BoundNames = {
-  headBytes: "REQUEST_HEAD_BYTES_MAX",
-  headTimeout: "REQUEST_HEAD_TIMEOUT_MS",
-  timeout: "REQUEST_TIMEOUT_MS",
-  connections: "CONNECTIONS_MAX",
-};
-
+/** How often requests are checked for timeouts; with Node's default a 408 would be up to 30 s late. Milliseconds. */
+const TIMEOUT_CHECK_MS = 1_000;
 /** Connections beyond the bound that are being told so; still further ones are closed without a word. */
 const REFUSED_AT_ONCE_MAX = 1_000;
 /** What a refused client still sends is read for so long, or it would not see the answer. Milliseconds. */
 const REFUSED_MS = 1_000;
+/** On a TLS port a refused connection has so long for its handshake, which must precede the 503. Milliseconds. */
+const REFUSED_HANDSHAKE_MS = 10_000;
 
 export interface TlsDoor {
   /** For each connection that comes. */
@@ -60,12 +55,16 @@ export interface TlsPort {
 }
 
 export function newHttpServer(
-  { connectionsMax, lasts = () => false, tls, boundNames = BOUND_NAMES, ...options }: HttpServerOptions,
+  { connections, lasts = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
 ): Server {
   const server = new PatientServer(
     {
       ...options,
+      maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
+      headersTimeout: timeoutMs ?? REQUEST_HEAD_TIMEOUT_MS,
+      requestTimeout: timeoutMs ?? REQUEST_TIMEOUT_MS,
+      connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, (timeoutMs ?? REQUEST_TIMEOUT_MS) / 5),
       noDelay: true,
       // Node's 0 is no limit.
       keepAliveTimeout: 0,
@@ -75,9 +74,9 @@ export function newHttpServer(
     },
     handle,
   );
-  server.maxConnections = connectionsMax + REFUSED_AT_ONCE_MAX;
+  server.maxConnections = connections.max + REFUSED_AT_ONCE_MAX;
   server.lasts = lasts;
-  server.bounds = { names: boundNames, headBytes: options.maxHeaderSize ?? maxHeaderSize, connectionsMax };
+  server.limit = connections;
   if (tls !== undefined) server.secure(tls);
   return server;
 }
@@ -89,17 +88,19 @@ export function newHttpServer(
  */
 class PatientServer extends Server {
   lasts: (socket: Socket) => boolean = () => false;
-  bounds: Bounds = { names: BOUND_NAMES, headBytes: maxHeaderSize, connectionsMax: Number.POSITIVE_INFINITY };
+  limit: ConnectionLimit = { name: "", max: Number.POSITIVE_INFINITY };
   readonly #refused = new WeakSet<Socket>();
   #open = 0;
-  #tls: { readonly port: TlsPort; readonly door: TlsDoor } | null = null;
+  #tls: { readonly port: TlsPort; readonly door: TlsDoor; readonly overflow: TlsDoor } | null = null;
 
   secure(port: TlsPort): void {
-    this.#tls = { port, door: port.open((socket) => void super.emit("connection", socket)) };
+    const door = port.open((socket) => void super.emit("connection", socket));
+    this.#tls = { port, door, overflow: port.open((socket) => this.#refuseOverflow(socket)) };
   }
 
   override closeAllConnections(): void {
     this.#tls?.door.close();
+    this.#tls?.overflow.close();
     super.closeAllConnections();
   }
 
@@ -125,18 +126,23 @@ class PatientServer extends Server {
   }
 
   #hasRoomFor(socket: Socket): boolean {
-    const { connectionsMax, names } = this.bounds;
-    if (this.#open < connectionsMax) {
+    if (this.#open < this.limit.max) {
       this.#open += 1;
       socket.once("close", () => {
         this.#open -= 1;
       });
       return true;
     }
-    const text = `There are ${connectionsMax} connections already (${names.connections})`;
-    if (this.#tls === null) endWith(socket, 503, text);
-    else socket.destroy();
+    if (this.#tls === null) this.#refuseOverflow(socket);
+    else {
+      destroyAfter(socket, REFUSED_HANDSHAKE_MS);
+      this.#tls.overflow.accept(socket);
+    }
     return false;
+  }
+
+  #refuseOverflow(socket: Socket): void {
+    endWith(socket, 503, `There are ${this.limit.max} connections already (${this.limit.name})`);
   }
 
   #refuse([error, socket]: readonly unknown[]): void {
@@ -144,30 +150,26 @@ class PatientServer extends Server {
     if (!(socket instanceof Socket) || this.#refused.has(socket)) return;
     this.#refused.add(socket);
     const code = error instanceof Error && "code" in error ? error.code : undefined;
-    const { names, headBytes } = this.bounds;
     if (!socket.writable || isBeingAnswered(socket)) socket.destroy();
     else if (code === "HPE_HEADER_OVERFLOW")
-      endWith(socket, 431, `Request line and headers exceed ${headBytes} bytes (${names.headBytes})`);
+      endWith(
+        socket,
+        431,
+        `Request line and headers exceed ${REQUEST_HEAD_BYTES_MAX} bytes (REQUEST_HEAD_BYTES_MAX)`,
+      );
     else if (code === "ERR_HTTP_REQUEST_TIMEOUT") endWith(socket, 408, this.#lateText());
     else endWith(socket, 400, "This is no HTTP request");
   }
 
   #lateText(): string {
-    const { headTimeout, timeout } = this.bounds.names;
     const [head, whole] = [this.headersTimeout / 1_000, this.requestTimeout / 1_000];
-    return `The request did not arrive in time: its headers have ${head} s (${headTimeout}), all of it ${whole} s (${timeout})`;
+    return `The request did not arrive in time: its headers have ${head} s (REQUEST_HEAD_TIMEOUT_MS), all of it ${whole} s (REQUEST_TIMEOUT_MS)`;
   }
 
   #mayGoOn([error, socket]: readonly unknown[]): boolean {
     const late = error instanceof Error && "code" in error && error.code === "ERR_HTTP_REQUEST_TIMEOUT";
     return late && socket instanceof Socket && (socket.bytesRead === 0 || this.lasts(socket));
   }
-}
-
-interface Bounds {
-  readonly names: BoundNames;
-  readonly headBytes: number;
-  readonly connectionsMax: number;
 }
 
 /** Another answer would come in the middle of the one that is under way. */
@@ -185,7 +187,11 @@ function endWith(socket: Socket, status: number, text: string): void {
   ];
   socket.on("error", () => socket.destroy());
   socket.resume().end(`${head.join("\r\n")}\r\n\r\n${text}`);
-  const end = setTimeout(() => socket.destroy(), REFUSED_MS);
+  destroyAfter(socket, REFUSED_MS);
+}
+
+function destroyAfter(socket: Socket, delayMs: number): void {
+  const end = setTimeout(() => socket.destroy(), delayMs);
   socket.once("close", () => clearTimeout(end));
 }
 

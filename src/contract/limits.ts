@@ -1,5 +1,11 @@
 // Bounds on what the codecs take from outside. The size of a whole body is bounded by who reads it from the socket.
 
+/** Request line and headers together, on every HTTP port; more is a 431. Bytes. */
+export const REQUEST_HEAD_BYTES_MAX = 32 * 1024;
+/** From a request's first byte to the end of its headers, on every HTTP port; then it is a 408. Milliseconds. */
+export const REQUEST_HEAD_TIMEOUT_MS = 30_000;
+/** From a request's first byte to its last, on every HTTP port; then it is a 408. Milliseconds. */
+export const REQUEST_TIMEOUT_MS = 60_000;
 /** So much of a refused body is read, so that its client gets the answer; then the connection is cut. Bytes. */
 export const REFUSED_BODY_BYTES_MAX = 256 * 1024 * 1024;
 /** A frame between agent and master that is larger breaks the connection; what it leads to fits one log entry. Bytes. */

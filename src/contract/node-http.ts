@@ -5,8 +5,7 @@ import { createRequire } from "node:module";
 
 const http = createRequire(import.meta.url)("node:http") as typeof Http;
 
-export const { Agent, get, IncomingMessage, maxHeaderSize, request, Server, ServerResponse, STATUS_CODES } =
-  http;
+export const { Agent, get, IncomingMessage, request, Server, ServerResponse, STATUS_CODES } = http;
 export type Agent = Http.Agent;
 export type IncomingMessage = Http.IncomingMessage;
 export type Server = Http.Server;

@@ -3,8 +3,9 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
 import { newHttpServer } from "../contract/http-server.ts";
 import { type AllowedHost, pageGuard } from "../contract/page-guard.ts";
+import { takeBody } from "../contract/request-body.ts";
 import type { Authority } from "./answers.ts";
-import { HTTP_CONNECTIONS_MAX, HTTP_REQUEST_MS_MAX } from "./limits.ts";
+import { DNS_HTTP_BODY_BYTES_MAX, DNS_HTTP_CONNECTIONS_MAX } from "./limits.ts";
 import type { NamedTask } from "./named-task.ts";
 import type { Names } from "./names.ts";
 import { joined, type ZoneRecord } from "./records.ts";
@@ -19,32 +20,27 @@ export interface HttpApiOptions {
   readonly allowedHosts: readonly AllowedHost[];
 }
 
-const BOUND_NAMES = {
-  headBytes: "maxHeaderSize",
-  headTimeout: "HTTP_REQUEST_MS_MAX",
-  timeout: "HTTP_REQUEST_MS_MAX",
-  connections: "HTTP_CONNECTIONS_MAX",
-};
+const TOO_LARGE = `the body exceeds ${DNS_HTTP_BODY_BYTES_MAX} bytes (DNS_HTTP_BODY_BYTES_MAX)`;
 const REFRESH_SECONDS = 1;
 const PIECE_CHARACTERS_MIN = 32_768;
 
 export function createHttpApi(options: HttpApiOptions): Server {
   const guard = pageGuard({ own: () => [], allowed: options.allowedHosts });
-  return newHttpServer(
-    {
-      headersTimeout: HTTP_REQUEST_MS_MAX,
-      requestTimeout: HTTP_REQUEST_MS_MAX,
-      connectionsMax: HTTP_CONNECTIONS_MAX,
-      boundNames: BOUND_NAMES,
-    },
-    (request, response) => {
-      const fault = guard(request.headers);
-      const { status, body } = fault === null ? replyTo(options, request) : refused(403, fault);
-      response.writeHead(status, { "Content-Type": "application/json" });
-      if (isPieces(body)) sendPieces(response, body);
-      else response.end(`${JSON.stringify(body)}\n`);
-    },
-  );
+  const connections = { name: "DNS_HTTP_CONNECTIONS_MAX", max: DNS_HTTP_CONNECTIONS_MAX };
+  return newHttpServer({ connections }, (request, response) => {
+    const fault = guard(request.headers);
+    takeBody(request, DNS_HTTP_BODY_BYTES_MAX, ({ kind }) => {
+      if (kind === "too-large") send(response, refused(413, TOO_LARGE));
+      else if (kind === "whole")
+        send(response, fault === null ? replyTo(options, request) : refused(403, fault));
+    });
+  });
+}
+
+function send(response: ServerResponse, { status, body }: Reply): void {
+  response.writeHead(status, { "Content-Type": "application/json" });
+  if (isPieces(body)) sendPieces(response, body);
+  else response.end(`${JSON.stringify(body)}\n`);
 }
 
 interface Reply {

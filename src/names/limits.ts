@@ -26,13 +26,20 @@ export const FORWARD_ATTEMPT_MS_MAX = 1_500;
 /** Servers asked for one question: clients give up after five seconds. */
 export const FORWARD_ATTEMPTS_MAX = 3;
 
+/** A forwarded query that has failed twice in a row fails at once for so long. Milliseconds. */
+export const FAILURE_CACHED_MS = 5_000;
+/** Upstream servers are probed for a forwarding loop at most this often. Milliseconds. */
+export const LOOP_PROBE_INTERVAL_MS = 5_000;
+/** An upstream server that forwards queries back is skipped for so long. Milliseconds. */
+export const LOOP_REMEMBERED_MS = 300_000;
+
 /** The machine's own name servers are read again after so long. Milliseconds. */
 export const MACHINE_SERVERS_MS = 30_000;
 
 /** Names of hosts, given instead of addresses, are looked up again after so long. Milliseconds. */
 export const HOST_LOOKUP_INTERVAL_MS = 30_000;
 
-/** Connections to the HTTP API at a time; further ones are closed as they come. */
-export const HTTP_CONNECTIONS_MAX = 200;
-/** A request has to be there in this time. Milliseconds. */
-export const HTTP_REQUEST_MS_MAX = 30_000;
+/** Connections to the HTTP API, idle ones too. Further ones get a 503. */
+export const DNS_HTTP_CONNECTIONS_MAX = 200;
+/** The HTTP API needs no request body; a larger one is a 413. Bytes. */
+export const DNS_HTTP_BODY_BYTES_MAX = 64 * 1024;

@@ -7,12 +7,7 @@ import { NO_PATH, RECOVERING, refuse, wrongMethod } from "../../contract/http-re
 import { newHttpServer } from "../../contract/http-server.ts";
 import { type PageGuard, pageGuard } from "../../contract/page-guard.ts";
 import { longestRoute } from "../../contract/routes.ts";
-import {
-  CONNECTIONS_MAX,
-  REQUEST_HEAD_BYTES_MAX,
-  REQUEST_HEAD_TIMEOUT_MS,
-  REQUEST_TIMEOUT_MS,
-} from "../limits.ts";
+import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
 import { type AgentApi, type AgentHttpOptions, apiFor, apiOf } from "./api.ts";
 import { serveCall } from "./calls.ts";
 import { type AgentRealm, enter } from "./entrance.ts";
@@ -28,12 +23,7 @@ export interface AgentHttp {
   close(): Promise<void>;
 }
 
-const LIMITS = {
-  maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
-  headersTimeout: REQUEST_HEAD_TIMEOUT_MS,
-  requestTimeout: REQUEST_TIMEOUT_MS,
-  connectionsMax: CONNECTIONS_MAX,
-};
+const connections = { name: "AGENT_CONNECTIONS_MAX", max: AGENT_CONNECTIONS_MAX };
 
 /** Rejects if the address cannot be listened on. */
 export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHttp> {
@@ -41,7 +31,7 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
   const guard = pageGuard({ own: () => ownNames, allowed: allowedHosts });
   const lasting = new WeakSet<Socket>();
   const api = apiOf(options, (request) => letLast(lasting, request));
-  const limits = { ...LIMITS, lasts: (socket: Socket) => lasting.has(socket), tls: options.tls };
+  const limits = { connections, lasts: (socket: Socket) => lasting.has(socket), tls: options.tls };
   const server = newHttpServer(limits, (request, response) => {
     route(api, guard, request, response).catch((error: unknown) => {
       options.tracer.error("request failed", { path: request.url, error: String(error) });

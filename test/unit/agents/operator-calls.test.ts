@@ -297,10 +297,8 @@ describe("calls that are streams", () => {
     const api = apiOf(options, ({ socket }) => void lasting.add(socket));
     const server = newHttpServer(
       {
-        headersTimeout: 100,
-        requestTimeout: 100,
-        connectionsCheckingInterval: 20,
-        connectionsMax: 10,
+        timeoutMs: 100,
+        connections: { name: "CONNECTIONS_MAX", max: 10 },
         lasts: (socket) => lasting.has(socket),
       },
       (incoming, response) => void serveCall(echo, api, incoming, response),

@@ -15,9 +15,8 @@ afterEach(() => {
 });
 
 async function started(connectionsMax: number): Promise<() => Promise<Socket>> {
-  const times = { headersTimeout: 100, requestTimeout: 100, connectionsCheckingInterval: 20 };
-  const limits = { ...times, maxHeaderSize: 2_000 };
-  const server = newHttpServer({ ...limits, connectionsMax }, (request, response) => {
+  const connections = { name: "CONNECTIONS_MAX", max: connectionsMax };
+  const server = newHttpServer({ timeoutMs: 100, connections }, (request, response) => {
     request.resume().once("end", () => response.end("served"));
   });
   servers.push(server.listen(0, "127.0.0.1"));
@@ -65,7 +64,7 @@ test("there are so many connections and no more, and what is no HTTP is told so"
 
 test("a refusal names its limit", async () => {
   const open = await started(10);
-  const long = `GET / HTTP/1.1\r\nX-Fill: ${"x".repeat(2_000)}\r\n\r\n`;
-  expect(await answerTo(await open(), long)).toMatch(/431 .* 2000 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);
+  const long = `GET / HTTP/1.1\r\nX-Fill: ${"x".repeat(33_000)}\r\n\r\n`;
+  expect(await answerTo(await open(), long)).toMatch(/431 .* 32768 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);
   expect(await answerTo(await open(), "GET /")).toMatch(/408 .*\(REQUEST_HEAD_TIMEOUT_MS\)/s);
 });

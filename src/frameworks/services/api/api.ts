@@ -67,13 +67,7 @@ class HttpApi implements ServicesApi {
     this.#gate = askMasters === undefined ? null : new Gate(askMasters, clock);
     this.#guard = pageGuard({ own: () => [leadership.now().address ?? ""], allowed: allowedHosts });
     this.#server = newHttpServer(
-      {
-        maxHeaderSize: limits.REQUEST_HEAD_BYTES_MAX,
-        headersTimeout: limits.REQUEST_HEAD_TIMEOUT_MS,
-        requestTimeout: limits.REQUEST_TIMEOUT_MS,
-        connectionsMax: limits.CONNECTIONS_MAX,
-        tls,
-      },
+      { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },
       (request, response) => void this.#handle(request, response),
     );
   }

@@ -2,13 +2,8 @@
 
 /** Definitions of thousands of apps in one group fit. Bytes. */
 export const SERVICES_BODY_BYTES_MAX = 16 * 1024 * 1024;
-/** Request line and headers. Bytes. */
-export const REQUEST_HEAD_BYTES_MAX = 64 * 1024;
-/** From a request's first byte to the end of its headers. Milliseconds. */
-export const REQUEST_HEAD_TIMEOUT_MS = 60_000;
-/** From a request's first byte to its last. Milliseconds. */
-export const REQUEST_TIMEOUT_MS = 300_000;
-export const CONNECTIONS_MAX = 10_000;
+/** HTTP connections, idle ones too. Further ones get a 503. */
+export const SERVICES_CONNECTIONS_MAX = 10_000;
 /** Requests that are being answered, event streams aside; more are refused. */
 export const SERVICES_REQUESTS_MAX = 1_000;
 /** The work on a long answer rests after so long, for all else in the process. Milliseconds. */
