@@ -31,7 +31,7 @@ import { type NetworkFlags, networkSettings, networksOf } from "./network-settin
 import { wholeNumber } from "./setting-values.ts";
 import { checked, type Setting, withSettings } from "./settings.ts";
 import { shownOfAgent } from "./shown-flags.ts";
-import { untilStopped } from "./stopping.ts";
+import { watchShutdown } from "./shutdown.ts";
 import { apiTlsOf, type TlsSettings, tlsSettings } from "./tls-settings.ts";
 
 const settings: readonly Setting[] = [
@@ -177,7 +177,8 @@ export function agentCommand(): Command {
 
 async function run(flags: AgentFlags): Promise<void> {
   // Listened for from the first moment: a signal that comes during the start is not lost.
-  const endAsked = Promise.race([untilLeaveAsked(), untilStopped()]);
+  const leaveAsked = untilLeaveAsked();
+  const shutdown = watchShutdown();
   const tracer = await createTracer({
     level: flags.logLevel,
     name: `agent ${flags.port}`,
@@ -213,7 +214,8 @@ async function run(flags: AgentFlags): Promise<void> {
     }),
     verbosity: verbosityOf(tracer.setLevel, flags.logLevel, nodeClock),
   });
-  await end(agent, await endAsked);
+  await end(agent, await Promise.race([leaveAsked, shutdown.requested()]));
+  shutdown.exit();
 }
 
 /** The signal may come more than once. */
@@ -225,7 +227,6 @@ async function end(agent: RunningAgent, cause: string): Promise<void> {
   // Whoever started us is gone without a word: its tasks have no owner any more.
   if (cause === "leave" || cause === "orphaned") await agent.shutdown();
   else await agent.stop();
-  process.exit();
 }
 
 function runtimeOf(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {

@@ -23,7 +23,7 @@ import { type NamesFlags, namesOf, namesSettings } from "./names-settings.ts";
 import { type OfferFlags, offerSettings, policyOfFlags } from "./offer-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { shownOfMaster } from "./shown-flags.ts";
-import { untilStopped } from "./stopping.ts";
+import { watchShutdown } from "./shutdown.ts";
 import { apiTlsOf, signerSetting, type TlsSettings, tlsSettings } from "./tls-settings.ts";
 
 const SECONDS_MAX = 10_000_000;
@@ -184,7 +184,7 @@ export function masterCommand(): Command {
 }
 
 async function run(flags: MasterFlags): Promise<void> {
-  const stopAsked = untilStopped();
+  const shutdown = watchShutdown();
   const logging: LoggingOptions = {
     level: flags.logLevel,
     name: `master ${flags.id}`,
@@ -226,10 +226,9 @@ async function run(flags: MasterFlags): Promise<void> {
     verbosity: verbosityOf(tracer.setLevel, flags.logLevel, nodeClock),
     logging,
   });
-  await stopAsked;
+  await shutdown.requested();
   await master.stop();
-  // The channel to whoever started us would keep the process alive.
-  process.exit();
+  shutdown.exit();
 }
 
 function tlsPaths({ raftCert, raftKey, raftCa }: MasterFlags): Partial<TlsPaths> {

@@ -10,7 +10,7 @@ import { verbosityOf } from "../host/verbosity.ts";
 import { DEFAULT_PORTS } from "../kernel/address.ts";
 import { allowedHostsSetting, logSettings, mastersSetting, parseHost, parsePort } from "./common-settings.ts";
 import { type Setting, withSettings } from "./settings.ts";
-import { untilStopped } from "./stopping.ts";
+import { watchShutdown } from "./shutdown.ts";
 import { print } from "./terminal.ts";
 import { apiTlsOf, type TlsSettings, tlsSettings } from "./tls-settings.ts";
 
@@ -86,7 +86,7 @@ function featureNamed(name: string): Feature {
 }
 
 async function run(flags: ServicesFlags): Promise<void> {
-  const stopAsked = untilStopped();
+  const shutdown = watchShutdown();
   const isText = flags.logFormat === "text";
   const tracer = await createTracer({ level: flags.logLevel, name: "services", pretty: isText });
   const allowedHosts: readonly AllowedHost[] = readAllowedHosts(flags.allowedHosts ?? []);
@@ -106,8 +106,7 @@ async function run(flags: ServicesFlags): Promise<void> {
     tracer,
   });
   print(`services: ${flags.tlsCert === undefined ? "http" : "https"}://${services.address}`);
-  await stopAsked;
+  await shutdown.requested();
   await services.stop();
-  // The channel to whoever started us would keep the process alive.
-  process.exit();
+  shutdown.exit();
 }

@@ -18,7 +18,8 @@ const EVENTS_PER_ROUND = 1_000;
 const POLL_MS = 200;
 
 export interface RedisExport {
-  close(): Promise<void>;
+  /** Does not wait for Redis: the next leader continues after the last entry that arrived there. */
+  close(): void;
 }
 
 export interface RedisExportOptions {
@@ -74,13 +75,11 @@ export function startRedisExport(options: RedisExportOptions): RedisExport {
     }
   }
 
-  const running = loop();
+  void loop();
   return {
-    async close() {
+    close() {
       closed = true;
-      // What waits for an answer of Redis fails by this.
       redis.disconnect();
-      await running;
     },
   };
 }

@@ -156,13 +156,15 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
       access.stop();
       whitelist.stop();
       pulse.stop();
-      await exporting?.close();
-      await names?.stop();
+      exporting?.close();
+      // Awaited last: its thread cannot end during a host name lookup, and the leadership transfer must not wait for that.
+      const namesStopped = names?.stop();
       await history.stop();
       await master.stop();
       await member.end();
       await api.close();
       await lock.release();
+      await namesStopped;
     },
   };
 }

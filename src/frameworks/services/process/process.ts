@@ -7,6 +7,8 @@ import { Turn, type TurnParts } from "./turn.ts";
 
 /** Others may take over before we begin anew. Milliseconds. */
 const PAUSE_MS = 1_000;
+/** How long `stop` waits for the end of the leadership term. Milliseconds. */
+const STOP_MS_MAX = 1_000;
 
 export interface ServicesProcessOptions extends TurnParts {
   readonly newId: () => string;
@@ -62,7 +64,11 @@ export class ServicesProcess implements Leadership {
   async stop(): Promise<void> {
     await this.#lease.stop();
     await this.#running;
-    await this.#work;
+    // A term that is still starting retries the store for as long as no master responds.
+    await new Promise<void>((resolve) => {
+      const timer = this.#options.clock.after(STOP_MS_MAX, resolve);
+      void this.#work.then(resolve).then(() => timer.cancel());
+    });
   }
 
   #then(work: () => Promise<void>): void {
