@@ -13,6 +13,7 @@ import type { Tracer } from "../kernel/ports.ts";
 import { failureOf } from "../names/answers.ts";
 import { type DnsServer, startDnsServer } from "../names/dns-server.ts";
 import { Forwarder, type Transport } from "../names/forwarder.ts";
+import { LoopSafeForwarder } from "../names/loop-safe-forwarder.ts";
 import { machineServers } from "../names/machine-servers.ts";
 import { type Message, readMessage } from "../names/read-message.ts";
 import { isLoopback } from "./host-ip.ts";
@@ -46,7 +47,10 @@ class Relay implements ContainerNames {
   readonly #file: string;
   readonly #tracer: Tracer;
   readonly #masters = new Forwarder(() => this.#servers());
-  readonly #others = new Forwarder(machineServers(() => []));
+  readonly #others = new LoopSafeForwarder(
+    machineServers(() => []),
+    (upstream) => this.#tracer.warn("dns.forwarding-loop", { upstream }),
+  );
   /** By gateway; null where another agent of this machine answers. */
   readonly #doors = new Map<string, DnsServer | null>();
   readonly #opening = new Map<string, Promise<boolean>>();

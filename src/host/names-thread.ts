@@ -12,8 +12,10 @@ const port = parentPort;
 const { settings, logging } = workerData as NamesThreadData;
 const tracer = await createTracer(logging);
 
-const server = await startNamesServer(settings, (address, reason) =>
-  tracer.warn("names.port-taken", { address, reason }),
+const server = await startNamesServer(
+  settings,
+  (address, reason) => tracer.warn("names.port-taken", { address, reason }),
+  (upstream) => tracer.warn("dns.forwarding-loop", { upstream }),
 );
 port.on("message", (changes: readonly Change[]) => {
   server.apply(changes);

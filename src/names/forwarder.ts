@@ -15,9 +15,11 @@ const SERVER_FAILURE = 2;
 export class Forwarder {
   /** Asked in this order. */
   readonly #servers: () => readonly Address[];
+  readonly #attempt: typeof askServer;
   #underWay = 0;
 
-  constructor(servers: () => readonly Address[]) {
+  constructor(servers: () => readonly Address[], attempt: typeof askServer = askServer) {
+    this.#attempt = attempt;
     this.#servers = servers;
   }
 
@@ -28,7 +30,7 @@ export class Forwarder {
     try {
       let last: Buffer | null = null;
       for (const server of this.#servers().slice(0, FORWARD_ATTEMPTS_MAX)) {
-        const answer = await (transport === "udp" ? byUdp : byTcp)(message, server);
+        const answer = await this.#attempt(message, transport, server);
         if (answer !== null && !isFailure(answer)) return answer;
         last = answer ?? last;
       }
@@ -39,8 +41,13 @@ export class Forwarder {
   }
 }
 
+/** @returns null if the server does not respond in time */
+export function askServer(message: Buffer, transport: Transport, server: Address): Promise<Buffer | null> {
+  return (transport === "udp" ? byUdp : byTcp)(message, server);
+}
+
 /** Another server may know better. */
-function isFailure(answer: Buffer): boolean {
+export function isFailure(answer: Buffer): boolean {
   return (answer.readUInt8(3) & 0x0f) === SERVER_FAILURE;
 }
 

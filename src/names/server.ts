@@ -7,9 +7,9 @@ import { type Address, ipVersionOf } from "../kernel/address.ts";
 import { type Authority, answerTo, failureOf, refusalOf } from "./answers.ts";
 import type { Change } from "./changes.ts";
 import { type DnsServer, type Respond, startDnsServer } from "./dns-server.ts";
-import { Forwarder } from "./forwarder.ts";
 import { createHttpApi } from "./http-api.ts";
 import type { IpSource } from "./ip-sources.ts";
+import { LoopSafeForwarder } from "./loop-safe-forwarder.ts";
 import { machineServers } from "./machine-servers.ts";
 import { Names } from "./names.ts";
 
@@ -37,10 +37,14 @@ export interface NamesServer {
   close(): void;
 }
 
-/** @param onTaken gets `host:port` that cannot be had, and why: the rest works without it */
+/**
+ * @param onTaken gets `host:port` that cannot be had, and why: the rest works without it
+ * @param onLoop gets `host:port` of an upstream server that forwards queries back
+ */
 export async function startNamesServer(
   settings: NamesSettings,
   onTaken: (address: string, reason: string) => void,
+  onLoop: (upstream: string) => void = () => undefined,
 ): Promise<NamesServer> {
   const names = new Names({ ipSources: settings.ipSources, lookup: addressesOf });
   let dns: DnsServer = { addresses: [], close: () => undefined };
@@ -50,7 +54,7 @@ export async function startNamesServer(
   dns = await startDnsServer(
     settings.hosts,
     settings.port,
-    respondBy(authority, new Forwarder(forwarders)),
+    respondBy(authority, new LoopSafeForwarder(forwarders, onLoop)),
     onTaken,
   );
   const https = await startHttp(settings, { names, authority }, onTaken);
@@ -93,7 +97,7 @@ function authorityOf(
   };
 }
 
-function respondBy(authority: Authority, forwarder: Forwarder): Respond {
+function respondBy(authority: Authority, forwarder: LoopSafeForwarder): Respond {
   return (message, transport, from) => {
     const reply = answerTo(message, transport, authority);
     if (reply.kind === "none") return null;
