@@ -35,8 +35,8 @@ function readRow(list: Row["list"], row: unknown): Row {
   if (typeof mode !== "string" || !modes.includes(mode))
     throw new Error(`a "network_mode" in "${list}" must be ${modes.join(" or ")}`);
   const servers = readDns(dns);
-  if ((servers.nameservers ?? []).length === 0)
-    throw new Error(`a row in "${list}" has no "nameservers" in its "dns"`);
+  if (Object.values(servers).every((value) => value.length === 0))
+    throw new Error(`a row in "${list}" has no "nameservers", "search", "domain" or "options" in its "dns"`);
   return {
     list,
     mode,

@@ -1,6 +1,7 @@
 // The files by which a container with a network of its own knows itself and finds others: hosts, hostname, resolv.conf.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { overrideResolvConf } from "./resolv-conf.ts";
 import type { Dns } from "./results.ts";
 import type { JoinedNetwork } from "./types.ts";
 
@@ -8,13 +9,12 @@ const HOST_RESOLVER = "/etc/resolv.conf";
 /** What systemd-resolved asks itself; the file above names only its own address then. */
 const RESOLVED_RESOLVER = "/run/systemd/resolve/resolv.conf";
 
-/** @param dns null for the machine's own @param servers with `dns` null, instead of the machine's; none: the machine's */
+/** @param dns replaces the machine's settings, each by itself */
 export async function writeNameFiles(
   folder: string,
   hostname: string,
   addresses: readonly string[],
-  dns: Dns | null,
-  servers: readonly string[] = [],
+  dns: Dns,
 ): Promise<JoinedNetwork["files"]> {
   const [first] = addresses;
   const hosts = [
@@ -25,7 +25,7 @@ export async function writeNameFiles(
   const texts = {
     hosts: hosts.join("\n"),
     hostname,
-    "resolv.conf": dns === null ? await hostResolver(servers) : resolverText(dns),
+    "resolv.conf": overrideResolvConf(await hostResolver(dns), dns),
   };
   const names = Object.entries(texts);
   await Promise.all(names.map(([name, text]) => writeFile(join(folder, name), `${text.trimEnd()}\n`)));
@@ -33,25 +33,12 @@ export async function writeNameFiles(
 }
 
 /** A server on the machine's loopback cannot be reached from another network namespace. */
-async function hostResolver(servers: readonly string[]): Promise<string> {
+async function hostResolver({ nameservers = [] }: Dns): Promise<string> {
   const [own, resolved] = await Promise.all(
     [HOST_RESOLVER, RESOLVED_RESOLVER].map((path) => readFile(path, "utf8").catch(() => "")),
   );
   const isWithin = (line: string) => /^\s*nameserver\s+(127\.|::1\s*$)/.test(line);
   const lines = (own ?? "").split("\n");
-  if (servers.length > 0) {
-    const rest = lines.filter((line) => !/^\s*nameserver\s/.test(line));
-    return [...rest, ...servers.map((server) => `nameserver ${server}`)].filter(Boolean).join("\n");
-  }
-  if (!lines.some(isWithin)) return own ?? "";
+  if (nameservers.length > 0 || !lines.some(isWithin)) return own ?? "";
   return resolved || lines.filter((line) => !isWithin(line)).join("\n");
-}
-
-function resolverText({ nameservers = [], domain, search = [], options = [] }: Dns): string {
-  return [
-    ...(domain === undefined ? [] : [`domain ${domain}`]),
-    ...(search.length === 0 ? [] : [`search ${search.join(" ")}`]),
-    ...(options.length === 0 ? [] : [`options ${options.join(" ")}`]),
-    ...nameservers.map((server) => `nameserver ${server}`),
-  ].join("\n");
 }

@@ -204,13 +204,14 @@ class CniNetworks implements Networks {
       ip_addresses.map(({ ip_address = "" }) => ip_address),
     );
     const dns = mergedDns(
-      wishes.map((wish, i) => dnsIn(attachments[i]?.result) ?? defaultDnsOf(this.#settings.defaultDns, wish)),
+      wishes.map((wish, i) => dnsIn(attachments[i]?.result, defaultDnsOf(this.#settings.defaultDns, wish))),
     );
     const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
-    const servers =
-      dns === null && gateways.length > 0 ? await this.#nameServers?.serve(gateways) : undefined;
-    if (servers !== undefined && servers.length > 0) record.nameServers = servers;
-    const files = await writeNameFiles(this.#folderOf(owner), hostname, addresses, dns, servers);
+    const needsServers = dns.nameservers?.length === 0 && gateways.length > 0;
+    const nameservers = (needsServers ? await this.#nameServers?.serve(gateways) : undefined) ?? [];
+    if (nameservers.length > 0) record.nameServers = nameservers;
+    const settings = needsServers ? { ...dns, nameservers } : dns;
+    const files = await writeNameFiles(this.#folderOf(owner), hostname, addresses, settings);
     return { namespace: this.#placeOf(owner).namespace, hostname, files, networks };
   }
 
@@ -251,13 +252,11 @@ function answeredGateways({ attachments, nameServers = [] }: NetworkRecord): rea
 }
 
 /** Of several networks, the last word counts where there can be one only. */
-function mergedDns(all: readonly (Dns | null)[]): Dns | null {
-  const told = all.filter((dns) => dns !== null);
-  if (told.length === 0) return null;
+function mergedDns(all: readonly Dns[]): Dns {
   const list = (name: "nameservers" | "search" | "options") => [
-    ...new Set(told.flatMap((dns) => dns[name] ?? [])),
+    ...new Set(all.flatMap((dns) => dns[name] ?? [])),
   ];
-  const domain = told.findLast((dns) => dns.domain !== undefined)?.domain;
+  const domain = all.findLast((dns) => dns.domain !== undefined)?.domain;
   return {
     nameservers: list("nameservers"),
     search: list("search"),

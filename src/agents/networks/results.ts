@@ -26,10 +26,10 @@ export interface Dns {
   readonly options?: readonly string[];
 }
 
-/** Null where no server is told. */
-export function dnsIn({ dns }: JsonObject = {}): Dns | null {
-  const read = readDns(dns);
-  return (read.nameservers ?? []).length === 0 ? null : read;
+/** The result's settings; each one that it leaves out comes from `defaults`. */
+export function dnsIn({ dns }: JsonObject = {}, defaults: Dns | null = null): Dns {
+  const given = Object.entries(readDns(dns)).filter(([, value]) => value.length > 0);
+  return { ...defaults, ...Object.fromEntries(given) };
 }
 
 /** What is no text in it is left out. */

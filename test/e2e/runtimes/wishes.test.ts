@@ -323,3 +323,19 @@ test("a program finds the limits of its container where it looks for those of it
   const { output } = await run({ value: script.join("\n") }, mesos());
   expect(output).toBe(`${64 * 1024 * 1024}\nread-only\n`);
 });
+
+test("dns-search alone keeps the name servers, and dns alone keeps the other settings", async () => {
+  const lines = (text: string) => text.split("\n").filter((line) => line.trim() !== "");
+  const inside = async (parameters: Record<string, string>) =>
+    lines((await run({ value: "cat /etc/resolv.conf" }, docker(parameters))).output);
+  const host = lines(await readFile("/etc/resolv.conf", "utf8"));
+  const without = (keyword: RegExp) => host.filter((line) => !keyword.test(line));
+  expect(await inside({ "dns-search": "shop.example" })).toEqual([
+    ...without(/^\s*(search|domain)\s/),
+    "search shop.example",
+  ]);
+  expect(await inside({ dns: "127.0.0.9" })).toEqual([
+    ...without(/^\s*nameserver\s/),
+    "nameserver 127.0.0.9",
+  ]);
+});

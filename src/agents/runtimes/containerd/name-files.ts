@@ -2,6 +2,7 @@
 // their network.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { dnsOfLines, overrideResolvConf } from "../../networks/resolv-conf.ts";
 import type { ContainerSpec } from "../../runtime.ts";
 import { type OciMount, ownFolder } from "./mounts.ts";
 import type { Session } from "./session.ts";
@@ -12,13 +13,17 @@ export async function nameFiles(
 ): Promise<readonly OciMount[]> {
   const { hosts, dns } = linux;
   const texts = new Map<string, string>();
+  const inherited = (path: string) =>
+    readFile(joined?.files.find(({ target }) => target === path)?.source ?? path, "utf8");
   if (hosts !== undefined) {
-    const given = joined?.files.find(({ target }) => target === "/etc/hosts")?.source ?? "/etc/hosts";
-    const text = await readFile(given, "utf8").catch(() => "127.0.0.1 localhost\n");
+    const text = await inherited("/etc/hosts").catch(() => "127.0.0.1 localhost\n");
     const lines = hosts.map(([address, name]) => `${address}\t${name}\n`);
     texts.set("/etc/hosts", [text.replace(/\n?$/, "\n"), ...lines].join(""));
   }
-  if (dns !== undefined) texts.set("/etc/resolv.conf", dns.map((line) => `${line}\n`).join(""));
+  if (dns !== undefined) {
+    const text = await inherited("/etc/resolv.conf").catch(() => "");
+    texts.set("/etc/resolv.conf", overrideResolvConf(text, dnsOfLines(dns)));
+  }
   return await Promise.all(
     [...texts].map(async ([destination, text]) => {
       const source = join(await ownFolder(session, id), destination.replaceAll("/", "-").slice(1));

@@ -36,7 +36,11 @@ test("a plugin's result tells addresses and servers in the form of any version",
     { protocol: "IPv6", ip_address: "fd00::2" },
   ]);
   expect(addressesIn({ ip4: { ip: "10.1.0.2/16" } })).toEqual([told]);
-  expect(dnsIn({ dns: {} })).toBeNull();
+  expect(dnsIn({ dns: {} })).toEqual({});
+  expect(dnsIn({ dns: { search: ["own"] } }, { nameservers: ["10.1.0.9"], search: ["default"] })).toEqual({
+    nameservers: ["10.1.0.9"],
+    search: ["own"],
+  });
   expect(dnsIn({ dns: { nameservers: ["10.1.0.1"] } })?.nameservers).toEqual(["10.1.0.1"]);
 });
 

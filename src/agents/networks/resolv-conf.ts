@@ -1,0 +1,35 @@
+// resolv.conf(5) as settings. Like Docker's `--dns`, `--dns-search` and `--dns-option`, each setting replaces only its own lines.
+import type { Dns } from "./results.ts";
+
+/** @param base the file that the container would have otherwise; settings that are absent or empty keep its lines */
+export function overrideResolvConf(
+  base: string,
+  { nameservers = [], domain, search = [], options = [] }: Dns,
+): string {
+  // The resolver obeys the last of `domain` and `search`, so they are one setting. A search list of "." means none.
+  const domains = search.filter((name) => name !== ".");
+  const replaced = new Set([
+    ...(nameservers.length > 0 ? ["nameserver"] : []),
+    ...(search.length > 0 || domain !== undefined ? ["domain", "search"] : []),
+    ...(options.length > 0 ? ["options"] : []),
+  ]);
+  const lines = [
+    ...base.split("\n").filter((line) => line.trim() !== "" && !replaced.has(fieldsOf(line)[0] ?? "")),
+    ...(domain === undefined ? [] : [`domain ${domain}`]),
+    ...(domains.length === 0 ? [] : [`search ${domains.join(" ")}`]),
+    ...(options.length === 0 ? [] : [`options ${options.join(" ")}`]),
+    ...nameservers.map((server) => `nameserver ${server}`),
+  ];
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+/** Collects repeated keywords: of several `search` lines the resolver would read only the last. */
+export function dnsOfLines(lines: readonly string[]): Dns {
+  const values = (keyword: string) =>
+    lines.map(fieldsOf).flatMap(([first, ...rest]) => (first === keyword ? rest : []));
+  return { nameservers: values("nameserver"), search: values("search"), options: values("options") };
+}
+
+function fieldsOf(line: string): readonly string[] {
+  return line.trim().split(/\s+/);
+}
