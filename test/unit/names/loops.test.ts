@@ -24,14 +24,17 @@ async function serve(respond: Respond): Promise<Address> {
   return server.addresses[0] ?? { host: HOST, port: 0 };
 }
 
-/** @param forwarders may be filled later */
-async function master(forwarders: readonly Address[], loops: string[] = []): Promise<Address> {
+/** @param forwarders empty; to be filled when the other servers have their ports */
+async function master(forwarders: Address[], loops: string[] = []): Promise<Address> {
+  // A master that starts without any forwarder refuses other domains.
+  forwarders.push({ host: HOST, port: 0 });
   const settings = { hosts: [HOST], port: 0, httpPort: null, domain: "mesos", ttl: 5, version: "1" };
   const server = await startNamesServer(
     { ...settings, ipSources: [], allowedHosts: [], forwarders },
     () => undefined,
     (upstream) => loops.push(upstream),
   );
+  forwarders.pop();
   open.push(server);
   return server.dns[0] ?? { host: HOST, port: 0 };
 }

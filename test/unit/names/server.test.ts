@@ -149,7 +149,11 @@ test("other domains are asked for elsewhere, over UDP and TCP, past servers that
   const resolver = resolverOf(await serve(clusterOf(), { forwarders }));
   expect(await resolver.resolve4("short.example")).toEqual(["192.0.2.1"]);
   expect(await resolver.resolve4("long.example")).toEqual(["192.0.2.1"]);
-  expect(seen).toEqual(["udp short.example", "udp long.example", "tcp long.example"]);
+  expect(seen.filter((query) => !query.endsWith(".tepui-loop-probe.test"))).toEqual([
+    "udp short.example",
+    "udp long.example",
+    "tcp long.example",
+  ]);
   expect(await resolver.resolve4("leader.mesos")).toEqual(["10.0.0.2"]);
 });
 
