@@ -8,10 +8,11 @@ const STORE = "jobs";
 interface Definition {
   readonly id: string;
   readonly description?: string;
-  readonly dependencies: readonly string[];
+  readonly dependencies: readonly { readonly id: string }[];
   readonly schedules: readonly {
     readonly id: string;
     readonly cron?: string;
+    readonly cronText?: string;
     readonly interval?: string;
     readonly timezone: string;
     readonly enabled: boolean;
@@ -79,12 +80,14 @@ function jobRow(
   const active = runs.filter(({ end }) => end === undefined).length;
   const newest = runs.toSorted((a, b) => b.createdAt - a.createdAt)[0];
   const last = newest?.end?.outcome ?? (newest === undefined ? "never run" : "running");
+  const after =
+    dependencies.length === 0 ? [] : [`after ${dependencies.map((parent) => parent.id).join(", ")}`];
   return {
     id,
     description,
     state: active > 0 ? "running" : last,
     runs: run.docker?.image ?? run.ucr?.image?.id ?? run.cmd ?? run.args?.join(" ") ?? "",
-    when: [...schedules.map(timeOf), ...dependencies.map((other) => `after ${other}`)].join(", "),
+    when: [...schedules.map(timeOf), ...after].join(", "),
     active,
     succeeded: progress?.successCount ?? 0,
     failed: progress?.failureCount ?? 0,
@@ -94,8 +97,14 @@ function jobRow(
   };
 }
 
-function timeOf({ cron, interval, timezone, enabled }: Definition["schedules"][number]): string {
-  return `${cron ?? interval ?? ""} ${timezone}${enabled ? "" : " (paused)"}`;
+function timeOf({
+  cron,
+  cronText = cron,
+  interval,
+  timezone,
+  enabled,
+}: Definition["schedules"][number]): string {
+  return `${cronText ?? interval ?? ""} ${timezone}${enabled ? "" : " (paused)"}`;
 }
 
 const RUNS_SHOWN_MAX = 50;

@@ -113,6 +113,7 @@ test("services and jobs are read from what they keep, packed or not", async () =
   const run = { cmd: "true", cpus: 1, mem: 32, instances: 1 };
   keep(cluster, "jobs", {
     "job/nightly": { id: "nightly", dependencies: [], schedules: [], run },
+    "job/report": { id: "report", dependencies: [{ id: "nightly" }, { id: "other" }], schedules: [], run },
     "run/r1": { id: "r1", jobId: "nightly", work: run, createdAt: 1, cause: { kind: "request" } },
   });
   const { ask } = await followed(cluster);
@@ -128,6 +129,7 @@ test("services and jobs are read from what they keep, packed or not", async () =
     state: "waiting",
     history: [{ id: "r1", state: "waiting" }],
   });
+  expect(await ask("jobs/report")).toMatchObject({ when: "after nightly, other" });
   expect(await ask("waiting")).toMatchObject({ rows: [{ kind: "service", name: "/web" }, { kind: "job" }] });
   expect(await ask("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }] });
   expect(await ask("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
