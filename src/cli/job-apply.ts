@@ -1,12 +1,13 @@
 // `tepui job apply`: jobs out of files, Metronome's, Chronos' and our own. What is wrong is said before anything is sent.
 import type { Command } from "commander";
-import { showDefinition } from "../frameworks/jobs/api/show.ts";
+import { showDefinition, showSchedule } from "../frameworks/jobs/api/show.ts";
 import { readChronosJob } from "../frameworks/jobs/definitions/chronos.ts";
 import { readJob } from "../frameworks/jobs/definitions/read.ts";
 import type { JobDefinition, Schedule } from "../frameworks/jobs/definitions/types.ts";
 import { ignoredOf } from "../frameworks/services/definitions/ignored.ts";
 import type { Unknown } from "../frameworks/services/definitions/reader.ts";
-import { allJobs, parentsFirst } from "./job-client.ts";
+import { allJobs, type JobShown, parentsFirst } from "./job-client.ts";
+import { nextRunLines } from "./job-next-runs.ts";
 import {
   jsonSetting,
   refusalText,
@@ -86,16 +87,22 @@ async function applyJobs(
   const jobs = wanted.map((job) => goingOn(job, before.get(job.definition.id)));
   const changes = jobs.flatMap(({ definition }) => changeOf(definition, before.get(definition.id)) ?? []);
   const preview: Preview = { changes, ignored };
+  const changed = new Set(changes.map(({ id }) => id));
   if (flags.dryRun !== true) {
     for (const each of ignored) tell(ignoredText(each).slice(2));
-    const changed = new Set(changes.map(({ id }) => id));
     for (const id of parentsFirst(jobs.map(({ definition }) => definition))) {
       const job = jobs.findLast(({ definition }) => definition.id === id);
       if (job !== undefined && changed.has(id)) await send(client, job, before.has(id));
     }
   }
-  if (flags.json === true) printJson(preview);
-  else print(flags.dryRun === true ? previewLines(preview) : doneLines(changes));
+  if (flags.json === true) return printJson(preview);
+  const lines = flags.dryRun === true ? previewLines(preview) : doneLines(changes);
+  const nextRuns = jobs
+    .filter(({ definition }) => changed.has(definition.id))
+    .flatMap(({ definition: { id, schedules } }) =>
+      nextRunLines(schedules, Date.now()).map((line) => `${id}: ${line}`),
+    );
+  print([...lines, ...nextRuns]);
 }
 
 /** An interval without a start has begun when its job was first defined: applied again, it does not begin anew. */
@@ -106,14 +113,17 @@ export function goingOn(job: WantedJob, before: Fields | undefined): WantedJob {
     const isSame = begun?.replace(/\/.*\//, "//") === schedule.interval;
     return begun !== undefined && isSame ? { ...schedule, interval: begun } : schedule;
   });
-  const body = job.chronos === undefined ? { ...job.body, schedules } : job.body;
+  const body =
+    job.chronos === undefined
+      ? { ...job.body, schedules: schedules.map((each) => showSchedule(each)) }
+      : job.body;
   return { ...job, definition: { ...job.definition, schedules }, body };
 }
 
-export async function defineJob(client: ServicesClient, body: Fields, isThere: boolean): Promise<void> {
+export async function defineJob(client: ServicesClient, body: Fields, isThere: boolean): Promise<JobShown> {
   const id = String(body.id);
-  if (isThere) await client.send("PUT", `/v0/scheduled-jobs/${encodeURIComponent(id)}`, body);
-  else await client.send("POST", "/v0/scheduled-jobs", body);
+  if (isThere) return await client.send("PUT", `/v0/scheduled-jobs/${encodeURIComponent(id)}`, body);
+  return await client.send("POST", "/v0/scheduled-jobs", body);
 }
 
 async function send(client: ServicesClient, { body, chronos }: WantedJob, isThere: boolean): Promise<void> {
@@ -138,7 +148,9 @@ export function summaryOf({ dependencies, run, schedules }: JobDefinition): stri
   const { args = [], cmd, docker, instances, ucr } = run;
   const words = args.length === 0 ? undefined : args.join(" ");
   const what = cmd ?? [docker?.image ?? ucr?.image.id, words].filter((each) => each !== undefined).join(" ");
-  const times = schedules.map(({ cron, interval, timezone }) => interval ?? `${cron} (${timezone})`);
+  const times = schedules.map(
+    ({ cron, cronText = cron, interval, timezone }) => interval ?? `${cronText} (${timezone})`,
+  );
   const parents = dependencies.map(({ id }) => id);
   const when = [
     ...(times.length === 0 ? [] : [`by ${times.join(", ")}`]),

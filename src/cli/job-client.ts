@@ -23,6 +23,7 @@ export interface JobShown {
 export interface ScheduleShown {
   readonly id: string;
   readonly cron?: string;
+  readonly dayMatch?: string;
   readonly interval?: string;
   readonly timezone: string;
   readonly enabled: boolean;

@@ -9,6 +9,7 @@ import {
   type ScheduleShown,
   shortTime,
 } from "./job-client.ts";
+import { nextRunLinesOfResponse } from "./job-next-runs.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
 import { missingFor } from "./service-wait.ts";
 import { withSettings } from "./settings.ts";
@@ -92,12 +93,13 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...jobsTable([job]),
     ...(reason === undefined ? [] : ["", `waits: ${reason}`]),
     ...(schedules.length === 0 ? [] : ["", ...table(["SCHEDULE", "TIMES", "ZONE", "NEXT (UTC)"], schedules)]),
+    ...nextRunLinesOfResponse(job.schedules, Date.now()),
     ...runsOf(job),
   ]);
 }
 
-function timesOf({ cron, interval }: ScheduleShown): string {
-  return cron ?? interval ?? "";
+function timesOf({ cron, dayMatch, interval }: ScheduleShown): string {
+  return `${cron ?? interval ?? ""}${dayMatch === "EITHER" ? " (either day)" : ""}`;
 }
 
 async function listRuns(name: string, flags: ServiceFlags): Promise<void> {

@@ -1,13 +1,15 @@
 // `tepui job run`: a job out of flags, or one that there is, and its run until it ends.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "commander";
-import type { Schedule, Work } from "../frameworks/jobs/definitions/types.ts";
+import { type Command, InvalidArgumentError } from "commander";
+import { fromCrontab } from "../frameworks/jobs/cron.ts";
+import type { Work } from "../frameworks/jobs/definitions/types.ts";
 import { EXIT } from "../host/exit-codes.ts";
 import { containerSettings, slipIn } from "./container-flags.ts";
 import { defineJob } from "./job-apply.ts";
 import { FRAMEWORK, type JobShown, jobCalled, jobPath, type RunShown, untilEnded } from "./job-client.ts";
 import { tasksOfRun } from "./job-logs.ts";
 import { stateWords } from "./job-looks.ts";
+import { nextRunLinesOfResponse } from "./job-next-runs.ts";
 import { parseSeconds } from "./run-health.ts";
 import {
   jsonSetting,
@@ -20,6 +22,7 @@ import type { Fields } from "./service-files.ts";
 import { copyLogs } from "./service-logs.ts";
 import { orNothing } from "./service-progress.ts";
 import { missingFor } from "./service-wait.ts";
+import { optionOf } from "./setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { print, printJson, tell } from "./terminal.ts";
 import { dockerOf, mountsOf, type WorkFlags, workParts } from "./work-flags.ts";
@@ -28,8 +31,7 @@ const MANY = 1_000_000;
 /** Between two looks at what a run waits for: each costs the leader as much as offering does once. */
 const REASON_MS = 2_000;
 
-const settings: readonly Setting[] = [
-  { flags: "--name <name>", description: "name of the job; without a command it is one that there is" },
+const definitionSettings: readonly Setting[] = [
   {
     flags: "-n, --instances <n>",
     description: "so many tasks, each with its own TEPUI_INDEX from 0",
@@ -63,7 +65,11 @@ const settings: readonly Setting[] = [
     parse: wholeNumber(-MANY, MANY),
   },
   { flags: "--role <role>", description: "role to take offers for", defaultText: "*" },
-  { flags: "--cron <times>", description: "run by the clock instead of now, as in '0 3 * * *'" },
+  {
+    flags: "--cron <times>",
+    description: "run on a schedule instead of now; a crontab expression, as in '0 3 * * *'",
+    parse: (text) => cronFields(text).cron,
+  },
   { flags: "--timezone <zone>", description: "of --cron, as in Europe/Berlin", default: "UTC" },
   {
     flags: "--after <job>",
@@ -74,6 +80,11 @@ const settings: readonly Setting[] = [
   // A job cannot say these.
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
   { flags: "-u, --user <user>", description: "user to run as, of the image or else of the agent" },
+];
+
+const settings: readonly Setting[] = [
+  { flags: "--name <name>", description: "name of the job; without a command it is one that there is" },
+  ...definitionSettings,
   { flags: "-d, --detach", description: "do not wait until the run has ended" },
   ...serviceSettings,
   jsonSetting,
@@ -113,6 +124,8 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
   const { name, image, cron, after } = flags;
   if (name === undefined) return command.error("error: give it a --name");
   if (cron !== undefined && after !== undefined) return command.error("error: --cron or --after, not both");
+  if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
+    return command.error("error: --timezone needs --cron");
   const slip = slipIn(flags);
   if (slip !== null) return command.error(`error: ${slip}`);
   const client = await servicesClient(flags);
@@ -120,9 +133,29 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
   const isThere = before !== undefined;
   const isDefined = words.length > 0 || image !== undefined;
   if (!isDefined && !isThere) return command.error(`error: there is no job ${name}: say what it runs`);
-  if (isDefined) await defineJob(client, jobOf(name, words, flags, before), isThere);
-  if (isDefined && (cron ?? after) !== undefined) print(`${name} is ${isThere ? "changed" : "there"}`);
-  else await startAndFollow(client, name, flags);
+  const unused = isDefined ? undefined : definitionFlagIn(command);
+  if (unused !== undefined)
+    return command.error(`error: ${unused} redefines the job: give its command or --image again`);
+  const job = isDefined ? await defineJob(client, jobOf(name, words, flags, before), isThere) : undefined;
+  if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);
+  if (flags.json === true) return printJson(job);
+  print([
+    `${name} is ${isThere ? "changed" : "there"}`,
+    ...nextRunLinesOfResponse(job.schedules, Date.now()),
+  ]);
+}
+
+/** The first flag on the command line that describes a job. Such flags need a command or an image. */
+function definitionFlagIn(command: Command): string | undefined {
+  return definitionSettings
+    .map(optionOf)
+    .find((option) => command.getOptionValueSource(option.attributeName()) === "cli")?.long;
+}
+
+function cronFields(text: string): { readonly cron: string } {
+  const fields = fromCrontab(text);
+  if (!fields.ok) throw new InvalidArgumentError(fields.error);
+  return fields.value;
 }
 
 async function startAndFollow(client: ServicesClient, name: string, flags: RunFlags): Promise<void> {
@@ -186,8 +219,7 @@ export function jobOf(
   before?: Pick<JobShown, "schedules" | "dependencies">,
 ): Fields {
   const { cron, timezone, after = [] } = flags;
-  const schedules: readonly Partial<Schedule>[] =
-    cron === undefined ? [] : [{ id: "default", cron, timezone }];
+  const schedules = cron === undefined ? [] : [{ id: "default", ...cronFields(cron), timezone }];
   return {
     id: name,
     ...timesOf(before, flags),

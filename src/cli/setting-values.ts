@@ -113,7 +113,7 @@ export function checked(text: string, read: (text: string) => unknown): string {
 export function wholeNumber(low: number, high: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
-    if (/^\s*\d+\s*$/.test(text) && value >= low && value <= high) return value;
+    if (/^\s*-?\d+\s*$/.test(text) && value >= low && value <= high) return value;
     throw new InvalidArgumentError(`It must be a whole number from ${low} to ${high}.`);
   };
 }

@@ -1,52 +1,40 @@
-// When schedules are due: cron in a time zone (the pattern by croner), and ISO 8601's repeating intervals.
+// When schedules are due: cron in a time zone (cron.ts reads the expression), and ISO 8601's repeating intervals.
 //
 // Where clocks are turned, each hour that a pattern names has its run once. One for every hour runs in every hour that passes,
 // in both of those that the clock shows twice. One for certain hours runs the first time that the clock shows them; if the
 // clock skips them, right after that.
-import { Cron } from "croner";
 import { REMEMBERED_MAX } from "./core/limits.ts";
 import type { Calendar } from "./core/ports.ts";
+import { type CronMatcher, cronMatcher, fieldsOf } from "./cron.ts";
 import type { Schedule } from "./definitions/types.ts";
 import { nextOfInterval, readInterval } from "./interval.ts";
 import { TimeZone } from "./time-zone.ts";
 
 const MINUTE_MS = 60_000;
 /** Ways to write "every hour" in a pattern's second field. */
-const EVERY_HOUR: ReadonlySet<string> = new Set(["*", "*/1", "0-23", "0-23/1"]);
-
-/** What is wrong with a pattern; undefined if nothing is. */
-export function cronProblem(text: string): string | undefined {
-  try {
-    readCron(text);
-    return undefined;
-  } catch (error) {
-    return (error as Error).message.replace(/^CronPattern: /, "");
-  }
-}
-
-/** @throws Error that says what is wrong with it */
-function readCron(text: string): Cron {
-  return new Cron(text.trim(), { mode: "5-part", paused: true, utcOffset: 0 });
-}
+const EVERY_HOUR: ReadonlySet<string> = new Set(["*", "*/1", "0-23", "0-23/1", "0/1", "/1"]);
 
 /** Patterns, intervals and time zones are read once. */
 export function createCalendar(): Calendar {
-  const patternOf = remembering(readCron);
+  const patternOf = remembering((cron) => cronMatcher({ cron }));
+  const extendedOf = remembering((cronText) => cronMatcher({ cronText }));
   const zoneOf = remembering((name) => new TimeZone(name));
   const intervalOf = remembering(readInterval);
   const found = new Map<string, { readonly after: number; readonly at: number }>();
-  const calculate = ({ cron, interval = "", timezone }: Schedule, afterMs: number): number | undefined => {
+  const calculate = (schedule: Schedule, afterMs: number): number | undefined => {
+    const { cron, cronText, interval = "", timezone } = schedule;
     const zone = zoneOf(timezone);
-    if (cron !== undefined) {
-      const following = isHourly(cron) ? nextHourly : nextByTheClock;
-      return following(patternOf(cron), zone, afterMs);
+    const text = cron ?? cronText;
+    if (text !== undefined) {
+      const following = isHourly(text) ? nextHourly : nextByTheClock;
+      return following(cron === undefined ? extendedOf(text) : patternOf(text), zone, afterMs);
     }
     const known = intervalOf(interval);
     return known && nextOfInterval(known, zone, afterMs);
   };
   // Many jobs have the same times.
   const next = (schedule: Schedule, afterMs: number): number | undefined => {
-    const key = `${schedule.timezone} ${schedule.cron ?? schedule.interval}`;
+    const key = `${schedule.timezone} ${schedule.cron ?? schedule.cronText ?? schedule.interval}`;
     const known = found.get(key);
     if (known !== undefined && known.after <= afterMs && afterMs < known.at) return known.at;
     const at = calculate(schedule, afterMs);
@@ -72,37 +60,33 @@ function remember<Value>(known: Map<string, Value>, text: string, value: Value):
 }
 
 function isHourly(cron: string): boolean {
-  const [first, hour = ""] = cron.trim().split(/\s+/);
+  const [first, hour = ""] = fieldsOf(cron);
   return first === "@hourly" || EVERY_HOUR.has(hour);
 }
 
 /** Follows the time that passes, from one turn of the clocks to the next. */
-function nextHourly(pattern: Cron, zone: TimeZone, afterMs: number): number | undefined {
-  let shown = matchAfter(pattern, zone.shownAt(afterMs));
+function nextHourly(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): number | undefined {
+  let shown = matchAfter(zone.shownAt(afterMs));
   for (let after = afterMs; shown !== undefined; ) {
     const at = shown - zone.offsetAt(after);
     const turn = zone.turnBetween(after, at);
     if (turn === undefined) return at;
     after = turn;
     // What the clocks show right at their turn may match, too.
-    shown = matchAfter(pattern, zone.shownAt(turn) - 1);
+    shown = matchAfter(zone.shownAt(turn) - 1);
   }
   return undefined;
 }
 
 /** Follows what the clocks show; what they show twice counts the first time. */
-function nextByTheClock(pattern: Cron, zone: TimeZone, afterMs: number): number | undefined {
-  let shown = matchAfter(pattern, zone.shownAt(afterMs));
+function nextByTheClock(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): number | undefined {
+  let shown = matchAfter(zone.shownAt(afterMs));
   while (shown !== undefined) {
     const at = zone.firstTimeOf(shown);
     if (at > afterMs) return at;
-    shown = matchAfter(pattern, shown);
+    shown = matchAfter(shown);
   }
   return undefined;
-}
-
-function matchAfter(pattern: Cron, shown: number): number | undefined {
-  return pattern.nextRun(new Date(shown))?.getTime();
 }
 
 /** Looks back further and further: schedules know their next time only. */

@@ -2,6 +2,7 @@
 import type { Job, JobProgress, JobsState, Run, RunInHand, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/turn.ts";
+import { showCron } from "../cron.ts";
 import { RESTART } from "../definitions/shape.ts";
 import type { JobDefinition, Restart, Schedule, Work } from "../definitions/types.ts";
 
@@ -52,8 +53,11 @@ function showRestart(restart: Restart): object {
   return Object.fromEntries(own);
 }
 
-export function showSchedule({ missedRuns, ...schedule }: Schedule, next: number | undefined): object {
+export function showSchedule(stored: Schedule, next?: number): object {
+  const { id, cron: _, cronText: __, missedRuns, ...schedule } = stored;
   return {
+    id,
+    ...showCron(stored),
     ...schedule,
     ...(missedRuns === "LATEST" ? {} : { missedRuns }),
     ...(next === undefined ? {} : { nextRunAt: timeText(next) }),

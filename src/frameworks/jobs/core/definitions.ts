@@ -45,7 +45,10 @@ function beginnings({ nowMs }: Turn, { schedules }: JobDefinition, before: Job |
 }
 
 function hasSameTimes(a: Schedule, b: Schedule): boolean {
-  const isSame = a.cron === b.cron && a.interval === b.interval && a.timezone === b.timezone;
+  const isSame =
+    (a.cron ?? a.cronText) === (b.cron ?? b.cronText) &&
+    a.interval === b.interval &&
+    a.timezone === b.timezone;
   return isSame && a.enabled === b.enabled;
 }
 

@@ -24,7 +24,13 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** What is shown of jobs beside their definition: people send back what they got. */
-const SHOWN_ONLY: ReadonlySet<string> = new Set(["activeRuns", "history", "historySummary", "nextRunAt"]);
+const SHOWN_ONLY: ReadonlySet<string> = new Set([
+  "activeRuns",
+  "cronText",
+  "history",
+  "historySummary",
+  "nextRunAt",
+]);
 
 export function readJob(json: unknown): Result<JobDefinition, Refusal> {
   return read(wholeJob, json, problemsOfJob);

@@ -1,7 +1,6 @@
 // What must hold between the fields of a job.
 import { problemOfRole } from "../../../contract/role-names.ts";
 import type { Detail } from "../../services/definitions/refusal.ts";
-import { cronProblem } from "../calendar.ts";
 import { readInterval } from "../interval.ts";
 import { isTimeZone } from "../time-zone.ts";
 import type { JobDefinition, Schedule, Work } from "./types.ts";
@@ -62,7 +61,7 @@ function problemsOfRole({ role }: Work): readonly Detail[] {
 const OF_SCHEDULES: readonly Rule<Schedule>[] = [
   [
     "",
-    ({ cron, interval }) => (cron === undefined) === (interval === undefined),
+    ({ cron, cronText = cron, interval }) => (cronText === undefined) === (interval === undefined),
     "has either cron or interval",
   ],
   [
@@ -99,9 +98,7 @@ export function problemsOfJob(job: JobDefinition): readonly Detail[] {
 }
 
 export function problemsOfSchedule(schedule: Schedule, path = ""): readonly Detail[] {
-  const problem = schedule.cron === undefined ? undefined : cronProblem(schedule.cron);
-  const cron = problem === undefined ? [] : [{ path: `${path}/cron`, errors: [problem] }];
-  return [...cron, ...broken(OF_SCHEDULES, schedule, path)];
+  return broken(OF_SCHEDULES, schedule, path);
 }
 
 function broken<Subject>(rules: readonly Rule<Subject>[], subject: Subject, base: string): readonly Detail[] {

@@ -1,6 +1,7 @@
 // The type of jobs: Metronome's fields with their bounds and defaults, and our own.
 import {
   dictionary,
+  fail,
   flag,
   list,
   object,
@@ -15,7 +16,9 @@ import {
 } from "../../services/definitions/reader.ts";
 import { environmentValue, labels, readMode, secrets, someText } from "../../services/definitions/shapes.ts";
 import { RUN_TASKS_MAX } from "../core/limits.ts";
+import { readCron } from "../cron.ts";
 import type {
+  DayMatch,
   JobArtifact,
   JobConstraint,
   JobDefinition,
@@ -37,9 +40,10 @@ const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) =
 const seconds = real({ min: 0 });
 const positive = whole({ min: 1 });
 
-const schedule = object<Schedule>({
+const scheduleFields = object<Omit<Schedule, "cronText"> & { readonly dayMatch?: DayMatch }>({
   id: required(id),
   cron: optional(someText),
+  dayMatch: optional(oneOf("BOTH", "EITHER")),
   interval: optional(someText),
   timezone: withDefault(text(), "UTC"),
   startingDeadlineSeconds: withDefault(positive, 900),
@@ -47,6 +51,20 @@ const schedule = object<Schedule>({
   enabled: withDefault(flag, true),
   missedRuns: withDefault(oneOf("LATEST", "ALL"), "LATEST"),
 });
+
+const schedule: Reader<Schedule> = {
+  read(json, path, notes) {
+    const read = scheduleFields.read(json, path, notes);
+    if (read === undefined) return undefined;
+    const { id, cron, dayMatch, ...rest } = read;
+    if (cron === undefined)
+      return dayMatch === undefined
+        ? { id, ...rest }
+        : fail(notes, `${path}/dayMatch`, "needs a cron expression");
+    const stored = readCron(cron, dayMatch);
+    return stored.ok ? { id, ...stored.value, ...rest } : fail(notes, `${path}/cron`, stored.error);
+  },
+};
 
 /** What a restart has that says nothing but its policy. */
 export const RESTART = {

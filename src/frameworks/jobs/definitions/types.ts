@@ -19,8 +19,13 @@ export interface JobDependency {
 
 export interface Schedule {
   readonly id: string;
-  /** When: five fields of cron, or `interval`. */
+  /**
+   * Five fields in croner's syntax, which every release evaluates alike: either day field may match, unless the day of week
+   * starts with `+`. Absent if there is an `interval`, or if five fields cannot express `cronText`.
+   */
   readonly cron?: string;
+  /** The expression as the user wrote it, if that differs from `cron`. */
+  readonly cronText?: string;
   /** ISO 8601, `R[times]/[start]/period`, as Chronos has it. */
   readonly interval?: string;
   /** Of the IANA database. */
@@ -31,6 +36,9 @@ export interface Schedule {
   readonly enabled: boolean;
   readonly missedRuns: MissedRuns;
 }
+
+/** If a cron expression restricts day of month and day of week: Metronome requires both to match, crontab either. */
+export type DayMatch = "BOTH" | "EITHER";
 
 /** What becomes of a run whose time has come while another of its job is under way: both, the older one, the newer one. */
 export type ConcurrencyPolicy = "ALLOW" | "FORBID" | "REPLACE";

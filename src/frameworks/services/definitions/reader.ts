@@ -38,7 +38,7 @@ export function detailsOf(faults: readonly Fault[], root: "" | "/" = "/"): reado
   return [...errors].map(([path, found]) => ({ path: path || root, errors: [...found] }));
 }
 
-function fail(notes: Notes, path: string, error: string): undefined {
+export function fail(notes: Notes, path: string, error: string): undefined {
   notes.faults.push({ path, error });
   return undefined;
 }

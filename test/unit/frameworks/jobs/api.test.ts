@@ -77,7 +77,12 @@ it("names each field that is wrong", async () => {
   });
   expect(status).toBe(422);
   expect(body.message).toBe("Object is not valid");
-  expect(body.details.map(({ path }: { path: string }) => path)).toEqual(["/id", "/run/mem", "/run/cpu"]);
+  expect(body.details.map(({ path }: { path: string }) => path)).toEqual([
+    "/id",
+    "/schedules(0)/cron",
+    "/run/mem",
+    "/run/cpu",
+  ]);
   expect((await call("GET", "/v1/jobs")).body).toEqual([]);
 });
 
