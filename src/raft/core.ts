@@ -43,6 +43,7 @@ import {
 } from "./replication/leading.ts";
 import { onObjection } from "./replication/promises.ts";
 import { onReadIndex } from "./replication/reads.ts";
+import { LOSS_NOTICE_NONCE, onConnected, onLossNotice } from "./replication/rollback.ts";
 import {
   onChunkStored,
   onCompact,
@@ -113,6 +114,9 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
       break;
     case "unreachable":
       onUnreachable(state, input.member);
+      break;
+    case "connected":
+      onConnected(state, input.member);
       break;
     case "leader-gone":
       onLeaderGone(state, input.member);
@@ -275,7 +279,8 @@ function handle(
       onHealRequestHeard(state, message, out);
       break;
     case "heal-target":
-      onHealTarget(state, message);
+      if (message.nonce === LOSS_NOTICE_NONCE) onLossNotice(state, message, out);
+      else onHealTarget(state, message);
       break;
     default:
       assertNever(message);

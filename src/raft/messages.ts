@@ -62,7 +62,7 @@ export interface AppendRejected extends Envelope {
   readonly hintTerm: Term;
 }
 
-/** `commit` never exceeds what the follower is known to match. `round` numbers the leader's reads. */
+/** `commit` never exceeds what the follower has acknowledged. `round` numbers the leader's reads. */
 export interface Heartbeat extends Envelope {
   readonly kind: "heartbeat";
   readonly commit: LogIndex;
@@ -112,7 +112,10 @@ export interface HealRequest extends Envelope {
   readonly nonce: number;
 }
 
-/** A log that is durable up to `index` in this term makes up for whatever the receiver has lost. */
+/**
+ * A log that is durable up to `index` in this term makes up for whatever the receiver has lost. With LOSS_NOTICE_NONCE it
+ * answers no request and means "you had acknowledged up to `index`" (rollback.ts).
+ */
 export interface HealTarget extends Envelope {
   readonly kind: "heal-target";
   readonly index: LogIndex;

@@ -136,6 +136,8 @@ export interface RaftState {
   commit: LogIndex;
   /** Up to here the cluster had committed before this start, as the disk says (promises.ts). */
   readonly committedBefore: LogIndex;
+  /** The highest index that this process has acknowledged to the leader of that term (rollback.ts). */
+  acknowledged: { readonly index: LogIndex; readonly term: Term };
   /** An entry that was committed and is not here, as another member has said. */
   lacking: { readonly index: LogIndex; readonly term: Term } | null;
   /** Where the log ended before it was damaged, while this member heals from that; null if it is not known. */
@@ -251,6 +253,7 @@ export function createState(options: CoreOptions): RaftState {
     log,
     commit: log.baseIndex,
     committedBefore: committedIn(recovered.commit, log.baseIndex, end),
+    acknowledged: { index: asIndex(0), term: asTerm(0) },
     lacking: null,
     lostEnd: (healing ? recovered.lostEnd : null) ?? null,
     damage: recovered.damage ?? null,

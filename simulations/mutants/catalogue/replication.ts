@@ -1,5 +1,14 @@
 // Bugs of replication and commitment.
-import { type Mutant, often, showsStaleReads } from "../mutant.ts";
+import { type Edit, type Mutant, often, showsStaleReads } from "../mutant.ts";
+
+/** The follower commits whatever a heartbeat says, provided that its log is long enough. */
+const TRUSTS_HEARTBEATS: readonly Edit[] = [
+  {
+    file: "src/raft/replication/rollback.ts",
+    old: "if (lastTerm(log) === term) return lastIndex(log);",
+    new: "if (lastTerm(log) <= term) return lastIndex(log);",
+  },
+];
 
 export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
@@ -54,9 +63,10 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/replication/sending.ts",
-        old: "const commit = asIndex(Math.min(state.commit, progress.match));",
+        old: "const commit = asIndex(Math.min(state.commit, progress.confirmed));",
         new: "const commit = state.commit;",
       },
+      ...TRUSTS_HEARTBEATS,
     ],
     world: "raft",
     seed: 9,

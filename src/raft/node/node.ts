@@ -245,6 +245,7 @@ class Node implements RaftNode {
       faultOf: (message) => faultOf(message, this.core.term),
       onMessage: (message) => this.feed({ kind: "message", message }),
       onUnreachable: (member) => this.feed({ kind: "unreachable", member }),
+      onConnected: (member) => this.feed({ kind: "connected", member }),
       onGone: (member) => this.feed({ kind: "leader-gone", member }),
       onFounded: (by) => this.feed({ kind: "founded-elsewhere", by }),
     });

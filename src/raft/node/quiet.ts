@@ -35,8 +35,8 @@ export function passQuietTicks(state: RaftState, count: number): void {
 function quietTicksOfLeader(state: RaftState, leader: Leader): number {
   const { membership, tuning, durability, now, patience } = state;
   if (leader.transfer !== null || !isPlainFor(membership, state.self)) return 0;
-  for (const { leavingSince, toldCommit, match } of leader.progress.values()) {
-    if (leavingSince !== null || toldCommit < Math.min(state.commit, match)) return 0;
+  for (const { leavingSince, toldCommit, confirmed } of leader.progress.values()) {
+    if (leavingSince !== null || toldCommit < Math.min(state.commit, confirmed)) return 0;
   }
   const heard = quorumValue(membership, (member) =>
     member === state.self ? now : (leader.progress.get(member)?.heardAt ?? 0),

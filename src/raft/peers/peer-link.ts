@@ -26,6 +26,7 @@ export interface PeerLinkOptions {
   readonly random: Random;
   readonly network: Network;
   readonly tracer: Tracer;
+  onOpened(): void;
   /** What was sent may not have arrived. */
   onUnreachable(): void;
   /** The member's machine says that nobody listens at its address. */
@@ -154,6 +155,7 @@ export class PeerLink {
     this.openedMs = clock.monotonicMs();
     this.unanswered = null;
     tracer.debug("raft.connected", { member });
+    this.options.onOpened();
   }
 
   private closed(connection: Connection, reason: string, isRefused: boolean): void {

@@ -38,6 +38,8 @@ export interface PeersOptions {
   onMessage(message: Message): void;
   /** What was sent to the member may not have arrived. */
   onUnreachable(member: MemberId): void;
+  /** A new connection to or from the member is open; no message has been sent on it yet. */
+  onConnected(member: MemberId): void;
   /** One that belongs to a group is connected to us; null: none is any more. */
   onFounded(by: MemberId | null): void;
   /** A member that had called: it has no connection to us now, and its machine says that nobody listens there. */
@@ -204,6 +206,7 @@ export class Peers {
 
   private called({ from }: Handshake): void {
     this.alive.add(from);
+    this.options.onConnected(from);
     this.links.get(from)?.called();
   }
 
@@ -309,6 +312,7 @@ export class Peers {
       network,
       tracer,
       onUnreachable: () => this.options.onUnreachable(id),
+      onOpened: () => this.options.onConnected(id),
       onRefused: () => this.tellIfGone(id),
     });
     this.links.set(id, link);

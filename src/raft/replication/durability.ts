@@ -24,6 +24,8 @@ export function sendDurable(state: RaftState, message: Message): void {
 /** Says, once it is durable, that our log agrees with the leader's up to `match`. */
 export function acknowledge(state: RaftState, leader: MemberId, match: LogIndex): void {
   noteMatch(state, match);
+  const { term, acknowledged } = state;
+  if (acknowledged.term !== term || acknowledged.index < match) state.acknowledged = { term, index: match };
   sendDurable(state, { kind: "append-accepted", from: state.self, to: leader, term: state.term, match });
 }
 

@@ -12,8 +12,9 @@ import type { Entry } from "../types.ts";
 import { advanceCommit } from "./committing.ts";
 import { acknowledge, truncateLog } from "./durability.ts";
 import { appendEntries, firstDifference, lastIndex, lastWithTermAtMost, termAt } from "./entry-log.ts";
-import { askAgain, askAtFirst, mayNotPromise, noticeLoss } from "./healing.ts";
+import { askAgain, askAtFirst, mayNotPromise } from "./healing.ts";
 import { contradicted, refuse } from "./promises.ts";
+import { detectRollback, verifiedIndex } from "./rollback.ts";
 
 export function onAppend(state: RaftState, message: Append, out: Output): void {
   hearLeader(state, message.from, out);
@@ -48,8 +49,8 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
   hearLeader(state, message.from, out);
   askAgain(state, message.from, message.round, out);
   if (mayNotPromise(state)) return;
-  if (message.commit <= lastIndex(state.log)) advanceCommit(state, message.commit);
-  else if (state.healing === null) noticeLoss(state, message, out);
+  if (message.commit <= verifiedIndex(state)) advanceCommit(state, message.commit);
+  else detectRollback(state, message.from, message.commit, message.round, out);
   out.messages.push({
     kind: "heartbeat-reply",
     from: state.self,

@@ -33,10 +33,8 @@
 // cannot be removed while another that would stay is healing: its vote might be needed, and it has none. The name of a
 // removed member is not used again.
 import type { LogIndex, MemberId } from "../../kernel/ids.ts";
-import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";
-import { HEALING_NONCES } from "../limits.ts";
-import type { HealTarget, Heartbeat } from "../messages.ts";
+import type { HealTarget } from "../messages.ts";
 import { type RaftState, startHealing } from "../state.ts";
 import { lastIndex } from "./entry-log.ts";
 
@@ -80,18 +78,6 @@ export function askAgain(state: RaftState, leader: MemberId, round: number, out:
   const amnesia = healing.kind === "amnesia";
   const { nonce } = healing;
   out.messages.push({ kind: "heal-request", from, to: leader, term, amnesia, round, nonce });
-}
-
-/**
- * The leader tells of a commit that this member has acknowledged and does not hold: its folder is an older copy of itself.
- * What else it has forgotten it cannot know, so it heals like one whose log was cut.
- */
-export function noticeLoss(state: RaftState, { from, commit, round }: Heartbeat, out: Output): void {
-  const reason = "this log lacks entries that it has held: its folder is an older copy, or its end was lost";
-  const facts = { last: lastIndex(state.log), commit, reason };
-  out.trace.push({ level: "warn", event: "raft.log-lost", facts });
-  state.healing = startHealing("damage", below(state.random, HEALING_NONCES));
-  askAgain(state, from, round, out);
 }
 
 /** The leader's answer: from now on what this member says may be believed. */

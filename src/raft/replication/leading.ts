@@ -13,8 +13,9 @@ import { advanceCommit } from "./committing.ts";
 import { isStalled } from "./durability.ts";
 import { entriesBetween, lastIndex, lastWithTermAtMost, termAt, totalMemoryBytes } from "./entry-log.ts";
 import { answerHeals, onHealRequest } from "./healers.ts";
-import { noteAccepted, type Progress, probe } from "./progress.ts";
+import { forget, noteAccepted, type Progress, probe } from "./progress.ts";
 import { answerReads, promoteEarlyReads } from "./reads.ts";
+import { sendLossNotice, showsLoss } from "./rollback.ts";
 import {
   appendOwn,
   broadcastAppends,
@@ -52,7 +53,7 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
   if (due && state.lateness.late > 0) adaptPatience(state);
   if (due && state.tuning.leaseReads) beginRound(state, leader);
   for (const [member, progress] of leader.progress) {
-    if (due || progress.toldCommit < Math.min(state.commit, progress.match)) {
+    if (due || progress.toldCommit < Math.min(state.commit, progress.confirmed)) {
       sendHeartbeat(state, leader, member, progress, out);
     }
     if (due) retrySnapshot(state, member, progress, out);
@@ -77,21 +78,18 @@ export function onAppendRejected(state: RaftState, message: AppendRejected, out:
   if (heard === null) return;
   const { progress } = heard;
   if (progress.mode.kind === "snapshot") return;
-  if (message.hintIndex < progress.match) {
-    // Agreement never shrinks, unless the follower lost its log. It is filled again from where it stands.
-    out.trace.push({ level: "warn", event: "raft.follower-log-lost", facts: { member: message.from } });
-    progress.match = message.hintIndex;
-    probe(progress, asIndex(message.hintIndex + 1), false);
-    sendAppends(state, message.from, progress, out);
-    return;
-  }
+  const lost = showsLoss(progress, message);
   const stale =
     message.prevIndex <= progress.match ||
     (progress.mode.kind === "probe" && message.prevIndex !== progress.next - 1);
-  if (stale) return;
+  if (stale && !lost) return;
   const agreed = lastWithTermAtMost(state.log, message.hintIndex, message.hintTerm, 0);
   const below = Math.min(agreed, message.prevIndex - 1);
-  probe(progress, asIndex(Math.max(below, progress.match) + 1), false);
+  if (lost) {
+    sendLossNotice(state, message.from, progress, out);
+    // The hint is no match: the follower's entry at that index may be of another term.
+    forget(progress, asIndex(Math.max(below, 0) + 1));
+  } else probe(progress, asIndex(Math.max(below, progress.match) + 1), false);
   sendAppends(state, message.from, progress, out);
 }
 
@@ -105,8 +103,8 @@ export function onHeartbeatReply(state: RaftState, message: HeartbeatReply, out:
   answerReads(state, leader, out);
   answerHeals(state, leader, out);
   if (progress.mode.kind === "probe") progress.mode.paused = false;
-  // Behind without an answer: something was lost.
-  if (progress.match < lastIndex(state.log)) sendSomething(state, message.from, progress, out);
+  // The follower is behind, so an append or its response was lost; or it has reconnected, and its log must be checked.
+  if (progress.confirmed < lastIndex(state.log)) sendSomething(state, message.from, progress, out);
   completeTransfer(state, leader, message.from, out);
 }
 

@@ -26,6 +26,8 @@ export type ProgressMode =
 export interface Progress {
   /** The highest index that the follower has said to hold durably and equal to ours. */
   match: LogIndex;
+  /** The part of `match` that the follower has acknowledged since it last connected (rollback.ts). */
+  confirmed: LogIndex;
   /** The next index to send. */
   next: LogIndex;
   mode: ProgressMode;
@@ -55,6 +57,7 @@ export interface Progress {
 export function newProgress(next: LogIndex, now: number): Progress {
   return {
     match: asIndex(0),
+    confirmed: asIndex(0),
     next,
     mode: { kind: "probe", paused: false },
     inflight: [],
@@ -81,6 +84,7 @@ export function probe(progress: Progress, next: LogIndex, paused: boolean): void
 /** The follower lost data: what it has acknowledged counts no more, and where it stands is found anew. */
 export function forget(progress: Progress, next: LogIndex): void {
   progress.match = asIndex(0);
+  progress.confirmed = asIndex(0);
   progress.toldCommit = asIndex(0);
   probe(progress, next, false);
 }
@@ -119,6 +123,7 @@ export function noteAccepted(progress: Progress, match: LogIndex): boolean {
   releaseInflight(progress, match);
   const news = match > progress.match;
   if (news) progress.match = match;
+  if (match > progress.confirmed) progress.confirmed = match;
   if (progress.healsAt !== null && match >= progress.healsAt) progress.healsAt = null;
   if (progress.next <= progress.match) progress.next = asIndex(progress.match + 1);
   const { mode } = progress;

@@ -62,7 +62,7 @@ export function sendHeartbeat(
   progress: Progress,
   out: Output,
 ): void {
-  const commit = asIndex(Math.min(state.commit, progress.match));
+  const commit = asIndex(Math.min(state.commit, progress.confirmed));
   const { self: from, term } = state;
   out.messages.push({ kind: "heartbeat", from, to: member, term, commit, round: leader.round });
   noteToldCommit(progress, commit);

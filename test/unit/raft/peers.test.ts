@@ -70,6 +70,7 @@ function harness() {
       },
       onUnreachable: (member) => made.unreachable.push(member),
       onGone: (member) => made.gone.push(member),
+      onConnected: () => undefined,
       onFounded: (by) => made.founded.push(by),
     });
     peers.update(addresses(others));

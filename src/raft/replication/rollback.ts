@@ -1,0 +1,77 @@
+// A follower whose disk was rolled back (restored from a disk snapshot or a copy) starts with a valid log and cannot tell that
+// anything is wrong. The log may lack entries that the follower has acknowledged, or hold uncommitted entries of an older term
+// in their place. The leader's match index for that follower is then wrong, so neither side relies on it alone:
+//
+//  - The follower commits only up to `verifiedIndex`. A heartbeat with a higher commit index proves the rollback.
+//  - The leader's heartbeats commit only what the follower has acknowledged since it last connected (`Progress.confirmed`).
+//    After a reconnect the leader checks the match index with an append. This protects followers of earlier releases, which
+//    trust every heartbeat.
+//
+// A follower that detects the rollback repairs its log like a damaged one (healing.ts) and does not vote until it is done.
+// Before it hears from a leader it votes like any other member: docs/safety.md states that limit.
+import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
+import { below } from "../../kernel/random.ts";
+import type { Output } from "../io.ts";
+import { HEALING_NONCES } from "../limits.ts";
+import type { AppendRejected, HealTarget } from "../messages.ts";
+import { knownLeader, type RaftState, startHealing } from "../state.ts";
+import { lastIndex, lastTerm } from "./entry-log.ts";
+import { askAgain } from "./healing.ts";
+import type { Progress } from "./progress.ts";
+
+/**
+ * Marks a `heal-target` that answers no request: its index is what the follower had acknowledged. No request has this nonce,
+ * so earlier releases ignore the message, whereas they would close the connection on a new kind of message.
+ */
+export const LOSS_NOTICE_NONCE = HEALING_NONCES;
+
+/** Up to this index the follower's log is known to equal the log of the current leader. */
+export function verifiedIndex({ log, term, commit, acknowledged }: RaftState): LogIndex {
+  // Only this term's leader creates entries of this term (log matching, Raft paper, section 5.3).
+  if (lastTerm(log) === term) return lastIndex(log);
+  return asIndex(Math.max(commit, acknowledged.term === term ? acknowledged.index : 0));
+}
+
+/**
+ * Starts log repair if the leader counts on more than this follower can verify.
+ * @param acknowledged what the follower has acknowledged according to the leader
+ * @param round of the heartbeat that says so; 0 for another message
+ */
+export function detectRollback(
+  state: RaftState,
+  leader: MemberId,
+  acknowledged: LogIndex,
+  round: number,
+  out: Output,
+): void {
+  if (state.healing !== null || acknowledged <= verifiedIndex(state)) return;
+  const reason =
+    "this log lacks entries that this member has acknowledged: its data directory is an older copy, " +
+    "or the end of the log was lost. The leader repairs it";
+  const facts = { last: lastIndex(state.log), acknowledged, reason };
+  out.trace.push({ level: "warn", event: "raft.log-lost", facts });
+  state.healing = startHealing("damage", below(state.random, HEALING_NONCES));
+  askAgain(state, leader, round, out);
+}
+
+export function onLossNotice(state: RaftState, { from, index }: HealTarget, out: Output): void {
+  if (knownLeader(state) === from) detectRollback(state, from, index, 0, out);
+}
+
+/** On the leader: a new connection may lead to a new process, with another disk. */
+export function onConnected(state: RaftState, member: MemberId): void {
+  const progress = state.role.kind === "leader" ? state.role.progress.get(member) : undefined;
+  if (progress !== undefined) progress.confirmed = asIndex(0);
+}
+
+/** On the leader: true if the follower rejects an entry that it has acknowledged. */
+export function showsLoss({ match, confirmed }: Progress, { prevIndex, hintIndex }: AppendRejected): boolean {
+  return hintIndex < match || (prevIndex === match && confirmed < match);
+}
+
+/** On the leader: tells the follower what it had acknowledged. */
+export function sendLossNotice(state: RaftState, member: MemberId, { match }: Progress, out: Output): void {
+  const { self: from, term } = state;
+  out.trace.push({ level: "warn", event: "raft.follower-log-lost", facts: { member, acknowledged: match } });
+  out.messages.push({ kind: "heal-target", from, to: member, term, index: match, nonce: LOSS_NOTICE_NONCE });
+}
