@@ -78,7 +78,8 @@ function launch(core: Core, order: ContainerOrder, requestId: number): ExecutorR
 }
 
 function faultOf({ path, kind }: ContainerOrder, parent: ContainerRecord | null): string | null {
-  if (path.length > NESTED_DEPTH_MAX) return `More than ${NESTED_DEPTH_MAX} containers in each other`;
+  if (path.length > NESTED_DEPTH_MAX)
+    return `More than ${NESTED_DEPTH_MAX} containers in each other (NESTED_DEPTH_MAX)`;
   if (kind === "standalone")
     return path.length === 1 ? null : "A container in another one is no standalone one";
   if (parent === null) return `Container '${path.slice(0, -1).join(".")}' cannot be found`;

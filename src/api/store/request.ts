@@ -92,7 +92,10 @@ function faultOfKeys({ expect, put, deleted }: Wanted): Fault | null {
   const keys = new Set([...expect.map(([key]) => key), ...put.map(({ key }) => key), ...deleted]);
   for (const key of keys) {
     if (!isShort(key, STORE_KEY_CHARACTERS_MAX))
-      return { kind: "malformed", message: `A key has 1 to ${STORE_KEY_CHARACTERS_MAX} characters` };
+      return {
+        kind: "malformed",
+        message: `A key has 1 to ${STORE_KEY_CHARACTERS_MAX} characters (STORE_KEY_CHARACTERS_MAX)`,
+      };
   }
   if (keys.size <= STORE_KEYS_PER_CHANGE_MAX) return null;
   const message = `The change names ${keys.size} keys, more than ${STORE_KEYS_PER_CHANGE_MAX} (STORE_KEYS_PER_CHANGE_MAX)`;

@@ -1,0 +1,169 @@
+// Counts of connections and streams. Most connections are in memory, because a process may not have that many file descriptors.
+import { once } from "node:events";
+import { request } from "node:http";
+import { type AddressInfo, Server, Socket } from "node:net";
+import { duplexPair } from "node:stream";
+import { connect as connectTls } from "node:tls";
+import { afterEach, expect, test, vi } from "vitest";
+import { limitNamed } from "../../../scripts/limits.ts";
+import { startAgentHttp } from "../../../src/agents/edge/http.ts";
+import { OPERATOR_STREAMS_MAX, STORE_WATCHERS_MAX } from "../../../src/api/limits.ts";
+import { newHttpServer } from "../../../src/contract/http-server.ts";
+import { createServicesApi } from "../../../src/frameworks/services/api/api.ts";
+import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/services/api/limits.ts";
+import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
+import { nodeClock } from "../../../src/host/node-clock.ts";
+import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createTlsPort } from "../../../src/host/tls/port.ts";
+import { silentTracer } from "../../../src/kernel/ports.ts";
+import { startNamesServer } from "../../../src/names/server.ts";
+import { lasting } from "../../support/certificates.ts";
+import { Rig } from "../agents/";
+import { startApi } from "../api/support/fixture.ts";
+import { StandIn, stateOf, Turn } from "../frameworks/services/api/stand-in.ts";
+
+const HOST = "127.0.0.1";
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0)) await cleanup();
+});
+
+/** The server that `start` listens with last. */
+async function serverOf(start: () => Promise<unknown>): Promise<Server> {
+  const listen = vi.spyOn(Server.prototype, "listen");
+  await start();
+  const server = listen.mock.contexts.at(-1) as Server;
+  listen.mockRestore();
+  return server;
+}
+
+async function startServices(): Promise<void> {
+  const api = createServicesApi({
+    leadership: new Turn({ services: new StandIn(stateOf([], [])) }),
+    settings: defaultSettings,
+    about: { version: "0", masters: [] },
+    clock: nodeClock,
+    tracer: silentTracer,
+  });
+  cleanups.push(() => api.close());
+  await api.listen(HOST, 0);
+}
+
+async function startAgent(): Promise<void> {
+  const agent = await new Rig().startAgent();
+  const http = await startAgentHttp({
+    agent,
+    version: "",
+    tracer: silentTracer,
+    host: HOST,
+    port: 0,
+    workDirectory: "",
+  });
+  cleanups.push(() => http.close());
+}
+
+async function startDns(): Promise<void> {
+  const settings = { hosts: [HOST], port: 0, httpPort: 0, domain: "mesos", ttl: 5, version: "1" };
+  const server = await startNamesServer(
+    { ...settings, ipSources: [], forwarders: [], allowedHosts: [] },
+    () => undefined,
+  );
+  cleanups.push(() => server.close());
+}
+
+async function firstBytes(socket: Socket): Promise<string> {
+  cleanups.unshift(() => socket.destroy());
+  socket.write(`GET /ping HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`);
+  return String((await once(socket, "data"))[0]);
+}
+
+test.each([
+  ["CONNECTIONS_MAX", "api", () => startApi()],
+  ["AGENT_CONNECTIONS_MAX", "agents", startAgent],
+  ["SERVICES_CONNECTIONS_MAX", "frameworks/services/api", startServices],
+  ["DNS_HTTP_CONNECTIONS_MAX", "names", startDns],
+])("%s", async (name, module, start) => {
+  const server = await serverOf(start);
+  for (let left = await limitNamed(module, name); left > 1; left--) server.emit("connection", new Socket());
+  const connect = () => new Socket().connect((server.address() as AddressInfo).port, HOST);
+  expect(await firstBytes(connect())).toMatch(/^HTTP\/1.1 (200|404)/);
+  expect(await firstBytes(connect())).toMatch(new RegExp(`^HTTP/1.1 503 .*\\(${name}\\)`, "s"));
+});
+
+test("a TLS port names its connection limit too", async () => {
+  const authority = await createAuthority("test", Date.now());
+  const { cert, key } = await issue(authority, { name: "m1", hosts: [HOST] }, Date.now());
+  const files = lasting({ cert: Buffer.from(cert), key: Buffer.from(key), ca: Buffer.from(authority.cert) });
+  const tls = createTlsPort({ files, tracer: silentTracer });
+  const server = newHttpServer({ connections: { name: "ONE", max: 1 }, tls }, (_, response) =>
+    response.end(),
+  );
+  cleanups.push(() => server.close().closeAllConnections());
+  await once(server.listen(0, HOST), "listening");
+  const connect = () =>
+    connectTls({ host: HOST, port: (server.address() as AddressInfo).port, ca: authority.cert });
+  expect(await firstBytes(connect())).toContain("200 OK");
+  expect(await firstBytes(connect())).toMatch(/503 .*\(ONE\)/s);
+});
+
+function send(server: Server, path: string, method = "GET", accept = "*/*") {
+  const [near, far] = duplexPair();
+  server.emit("connection", far);
+  cleanups.unshift(() => far.destroy());
+  const headers = { Host: HOST, Accept: accept, "Content-Type": "application/json" };
+  return request({ path, method, headers, createConnection: () => near }).on("error", () => undefined);
+}
+
+/** Opens `count` streams, which must succeed. @returns their responses */
+async function openStreams(count: number, open: () => ReturnType<typeof send>) {
+  const responses = await Promise.all(
+    Array.from({ length: count }, async () => (await once(open(), "response"))[0]),
+  );
+  expect(new Set(responses.map(({ statusCode }) => statusCode))).toEqual(new Set([200]));
+  return responses;
+}
+
+async function refusalOf(sent: ReturnType<typeof send>): Promise<string> {
+  const [response] = await once(sent, "response");
+  return `${response.statusCode} ${(await once(response, "data"))[0]}`;
+}
+
+test("STORE_WATCHERS_MAX", async () => {
+  const server = await serverOf(startApi);
+  const watch = () => send(server, "/tepui/v1/stores/s?watch").end();
+  await openStreams(STORE_WATCHERS_MAX, watch);
+  expect(await refusalOf(watch())).toMatch(/^503 .*\(STORE_WATCHERS_MAX\)/);
+});
+
+test("OPERATOR_STREAMS_MAX: one more closes the oldest", async () => {
+  const server = await serverOf(startApi);
+  const subscribe = () => send(server, "/api/v1", "POST", "application/json").end('{"type":"SUBSCRIBE"}');
+  const streams = [
+    ...(await openStreams(1, subscribe)),
+    ...(await openStreams(OPERATOR_STREAMS_MAX - 1, subscribe)),
+  ];
+  for (const stream of streams) stream.resume();
+  const ended = once(streams[0], "end");
+  await openStreams(1, subscribe);
+  await ended;
+  expect(streams.filter(({ complete }) => complete)).toHaveLength(1);
+});
+
+test("EVENT_STREAMS_MAX", async () => {
+  const server = await serverOf(startServices);
+  const listen = () => send(server, "/v2/events", "GET", "text/event-stream").end();
+  await openStreams(EVENT_STREAMS_MAX, listen);
+  expect(await refusalOf(listen())).toMatch(/^503 .*\(EVENT_STREAMS_MAX\)/);
+});
+
+test("SERVICES_REQUESTS_MAX", async () => {
+  const server = await serverOf(startServices);
+  const leaveUnfinished = () => {
+    send(server, "/v2/apps", "POST").write("{");
+    return once(server, "request");
+  };
+  for (let i = 1; i < SERVICES_REQUESTS_MAX; i++) await leaveUnfinished();
+  expect(await refusalOf(send(server, "/v2/apps").end())).toMatch(/^200 /);
+  await leaveUnfinished();
+  expect(await refusalOf(send(server, "/v2/apps").end())).toMatch(/^503 .*\(SERVICES_REQUESTS_MAX\)/);
+});

@@ -1,0 +1,45 @@
+// Every count in docs/limits.md has a test at its limit. A new row fails here until it has one.
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { probes } from "../../../scripts/limit-probes.ts";
+import { currentPage } from "../../../scripts/limits-table.ts";
+
+/** Counts whose test is with the other tests of their feature, below test/unit. */
+const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
+  BODY_DEPTH_MAX: "frameworks/services/api/api.test.ts",
+  COMPLETED_FRAMEWORKS_MAX: "state/frameworks.test.ts",
+  COMPLETED_TASKS_MAX: "state/tasks.test.ts",
+  CONTAINER_PIDS_MAX: "agents/runtimes/system-files.test.ts",
+  CONVERSIONS_PER_ACCEPT_MAX: "state/operations.test.ts",
+  DEFINITION_CHARACTERS_MAX: "frameworks/services/api/api.test.ts",
+  MEMBERS_MAX: "raft/changes.test.ts",
+  OPERATIONS_PER_FRAMEWORK_MAX: "state/operation-feedback.test.ts",
+  PROTOBUF_DEPTH_MAX: "contract/codec.test.ts",
+  REGEXES_CHARACTERS_MAX: "api/offer-policy.test.ts",
+  STORE_OWNER_CHARACTERS_MAX: "state/stores.test.ts",
+};
+
+function read(path: string): string {
+  return readFileSync(join(import.meta.dirname, path), "utf8");
+}
+
+const here = globSync("*.test.ts", { cwd: import.meta.dirname }).filter(
+  (file) => file !== "coverage.test.ts",
+);
+
+function isTested(name: string): boolean {
+  const elsewhere = TESTED_ELSEWHERE[name];
+  const files = elsewhere === undefined ? here : [`../${elsewhere}`];
+  return (
+    probes.some((probe) => probe.name === name) ||
+    files.some((file) => new RegExp(`\\b${name}\\b`).test(read(file)))
+  );
+}
+
+test("every count in docs/limits.md has a test", () => {
+  const names = [...currentPage().matchAll(/\| `(\w+)` \|$/gm)].map(([, name = ""]) => name);
+  const counts = names.filter((name) => !/BYTES|_MS(_|$)/.test(name));
+  expect(counts.length).toBeGreaterThan(50);
+  expect(counts.filter((name) => !isTested(name))).toEqual([]);
+});

@@ -1,0 +1,91 @@
+// Limits on a single input: the function that reads it accepts the limit, and refuses one more by name.
+import { expect, test } from "vitest";
+import { limitNamed } from "../../../scripts/limits.ts";
+import { DEFAULT_REGEX_LIMITS } from "../../../src/allocator/constraints/regex.ts";
+import { parse } from "../../../src/allocator/resource-text.ts";
+import { constraintsFromWire } from "../../../src/api/convert/constraints.ts";
+import { problemOfCall } from "../../../src/api/scheduler/validate.ts";
+import { changeIn } from "../../../src/api/store/request.ts";
+import { readJob } from "../../../src/frameworks/jobs/definitions/read.ts";
+import { Cluster, scalars } from "../state/cluster.ts";
+
+const RESERVED = { name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] };
+
+function times<Item>(count: number, make: (i: number) => Item): Item[] {
+  return Array.from({ length: count }, (_, i) => make(i));
+}
+
+function constraints(count: number, predicate: object) {
+  const attribute_constraints = times(count, () => ({ selector: { attribute_name: "a" }, predicate }));
+  return constraintsFromWire(
+    { role_constraints: { dev: { groups: [{ attribute_constraints }] } } },
+    DEFAULT_REGEX_LIMITS,
+  );
+}
+
+/** An operator reserves one CPU on an agent with so many different resources. */
+function reserve(resourceCount: number, metaCharacters: number) {
+  const cluster = new Cluster();
+  const others = Object.fromEntries(times(resourceCount - 1, (i) => [`r${i}`, 1]));
+  const agentId = cluster.agent(scalars({ cpus: 2, ...others }));
+  const meta = JSON.stringify(RESERVED).padEnd(metaCharacters);
+  const resources = scalars({ cpus: 1 }).map((resource) => ({ ...resource, meta }));
+  const operation = {
+    kind: "convert",
+    type: "RESERVE",
+    operationId: null,
+    resources,
+    source: null,
+    invalid: null,
+  } as const;
+  return cluster.try({ kind: "operate", agentId, operation }).decision;
+}
+
+const CASES: readonly [name: string, module: string, read: (amount: number) => unknown, sign?: string][] = [
+  ["NAME_CHARACTERS_MAX", "allocator", (count) => parse(`${"n".repeat(count)}:1`)],
+  ["TEXT_CHARACTERS_MAX", "allocator", (count) => parse("cpus:1".padEnd(count))],
+  ["RANGE_END_MAX", "allocator", (end) => parse(`ports:[1-${end}]`)],
+  ["SET_ITEMS_COUNT_MAX", "allocator", (count) => parse(`s:{${times(count, (i) => `i${i}`)}}`)],
+  ["CONSTRAINTS_COUNT_MAX", "allocator/constraints", (count) => constraints(count, { exists: {} })],
+  // The message is RE2's, as in Mesos.
+  [
+    "REGEX_CHARACTERS_MAX",
+    "allocator/constraints",
+    (count) => constraints(1, { text_matches: { regex: `[${"a".repeat(count - 2)}]` } }),
+    "pattern too large",
+  ],
+  [
+    "STORE_KEY_CHARACTERS_MAX",
+    "state",
+    (count) => changeIn(JSON.stringify({ put: { ["k".repeat(count)]: "" } })),
+  ],
+  [
+    "RECONCILED_OPERATIONS_MAX",
+    "state",
+    (count) => {
+      const operations = times(count, (i) => ({ operation_id: { value: `o${i}` } }));
+      return problemOfCall({
+        type: "RECONCILE_OPERATIONS",
+        framework_id: { value: "f" },
+        reconcile_operations: { operations },
+      });
+    },
+  ],
+  [
+    "RUN_TASKS_MAX",
+    "frameworks/jobs/core",
+    (instances) => readJob({ id: "j", run: { cmd: "true", cpus: 1, mem: 32, disk: 0, instances } }),
+    "/instances",
+  ],
+  ["META_CHARACTERS_MAX", "state", (count) => reserve(1, count)],
+  ["AGENT_RESOURCES_MAX", "state", (count) => reserve(count - 1, 0)],
+];
+
+test.each(CASES)("%s", async (name, module, read, sign = `(${name})`) => {
+  const limit = await limitNamed(module, name);
+  const atLimit = (read(limit) ?? {}) as { ok?: boolean; kind?: string };
+  expect([atLimit.ok, atLimit.kind]).not.toContain(false);
+  expect(atLimit.kind).not.toBe("rejected");
+  expect(JSON.stringify(atLimit)).not.toContain(sign);
+  expect(JSON.stringify(read(limit + 1))).toContain(sign);
+});
