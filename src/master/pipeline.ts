@@ -219,9 +219,9 @@ export class Pipeline {
     const effects: Effect[] = [];
     for (const event of decision.events) {
       replica.evolveAhead(event, now, wall);
-      effects.push(...effectsOf(event, replica.state()));
+      for (const effect of effectsOf(event, replica.state())) effects.push(effect);
     }
-    effects.push(...decision.effects);
+    for (const effect of decision.effects) effects.push(effect);
     return { events: decision.events, effects, outcome: { kind: "done", reply: decision.reply }, done };
   }
 
@@ -259,7 +259,7 @@ export class Pipeline {
   private releaseWithLast(decided: readonly Decided[]): void {
     const last = this.entries.last();
     if (last === undefined) for (const one of decided) this.release(one);
-    else last.released.push(...decided);
+    else for (const one of decided) last.released.push(one);
   }
 
   private release({ effects, outcome, done }: Decided): void {
