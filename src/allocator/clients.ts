@@ -94,8 +94,12 @@ interface Turns {
 
 function raise(newcomer: Turns, peers: Iterable<Turns>): void {
   let least = Number.POSITIVE_INFINITY;
-  for (const { given } of peers) if (given < least) least = given;
-  if (least !== Number.POSITIVE_INFINITY) newcomer.given = Math.max(newcomer.given, least);
+  for (const { given } of peers) {
+    // The usual case when thousands subscribe at once, which would otherwise take quadratic time.
+    if (given <= newcomer.given) return;
+    if (given < least) least = given;
+  }
+  if (least !== Number.POSITIVE_INFINITY) newcomer.given = least;
 }
 
 function newClient(frameworkId: FrameworkId, role: RoleName): Client {

@@ -31,7 +31,7 @@ import { accepted, acceptedInPart, type Decision, dropped } from "./decision.ts"
 import { connectedFramework } from "./frameworks.ts";
 import { type Launching, launchTask } from "./launch.ts";
 import { launchGroup } from "./launch-group.ts";
-import { feedbackFault, firstRetry } from "./operations.ts";
+import { feedbackFault, firstRetry, operationsOf } from "./operations.ts";
 
 export function decideAccept(state: ClusterState, command: Accept, { now, wall }: Context): Decision {
   const found = connectedFramework(state, command.frameworkId);
@@ -232,7 +232,8 @@ function initiator(
   const { state, framework, role, now } = launching;
   const frameworkId = framework.id;
   if (operationId === null) return { frameworkId, operationId };
-  const fault = feedbackFault(state, framework, launching.told + 1);
+  launching.unacknowledged ??= [...operationsOf(state, framework)].length;
+  const fault = feedbackFault(state, launching.unacknowledged, launching.told + 1);
   if (fault !== null) return fault;
   if (packedBytesAtMost([operationId, consumed, converted]) > OPERATION_BYTES_MAX) {
     return `An operation with an id is described in at most ${OPERATION_BYTES_MAX} bytes (OPERATION_BYTES_MAX)`;

@@ -35,6 +35,8 @@ export interface Launching {
   conversions: number;
   /** Operations so far whose end the framework is told. */
   told: number;
+  /** The framework's unacknowledged operations before this call. Counted once: that scans those of the whole cluster. */
+  unacknowledged?: number;
   /** All that the agent has, as operations of the call have made it. */
   total: Resources;
   /** Of what was offered what no operation has taken: the rest was not there for others in between, if it is again. */

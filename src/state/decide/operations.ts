@@ -56,13 +56,11 @@ export function decideReconcileOperations(
   );
 }
 
-/** Why the framework may not be given feedback of so many more; null if it may. */
-export function feedbackFault(state: ClusterState, framework: Framework, more: number): string | null {
+/** Why the framework may not be given feedback of so many more; null if it may. @param unacknowledged its operations so far */
+export function feedbackFault(state: ClusterState, unacknowledged: number, more: number): string | null {
   if (state.operations.size + more > OPERATIONS_MAX)
     return `${OPERATIONS_MAX} operations wait to be acknowledged (OPERATIONS_MAX)`;
-  let own = more;
-  for (const _operation of operationsOf(state, framework)) own++;
-  return own > OPERATIONS_PER_FRAMEWORK_MAX
+  return unacknowledged + more > OPERATIONS_PER_FRAMEWORK_MAX
     ? `${OPERATIONS_PER_FRAMEWORK_MAX} operations of the framework wait to be acknowledged (OPERATIONS_PER_FRAMEWORK_MAX)`
     : null;
 }
