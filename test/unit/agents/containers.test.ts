@@ -1,6 +1,7 @@
 // Containers that callers of the agent's API launch themselves.
 import { expect, test } from "vitest";
 import type { ContainerOrder } from "../../../src/agents/container-orders.ts";
+import { NESTED_DEPTH_MAX } from "../../../src/agents/limits.ts";
 import { FRAMEWORK, Rig, runCommand } from "./rig/rig.ts";
 
 async function rigWithTask() {
@@ -97,4 +98,18 @@ test("one that is removed by force ends, and is forgotten", async () => {
   expect(await ask({ do: "remove", path: [outer, "d"], forced: true }, 500)).toMatchObject({ status: 200 });
   expect(rig.machine.running()).toHaveLength(1);
   expect(await ask({ do: "wait", path: [outer, "d"] })).toMatchObject({ status: 404 });
+});
+
+test("containers nest up to NESTED_DEPTH_MAX", async () => {
+  const { order, ask, outer } = await rigWithTask();
+  const launchAt = (depth: number) => {
+    const path = [outer, ...Array.from({ length: depth - 1 }, (_, i) => `c${i}`)];
+    return ask({ do: "launch", order: { ...order("c", "run"), path } });
+  };
+  for (let depth = 2; depth <= NESTED_DEPTH_MAX; depth++)
+    expect(await launchAt(depth)).toMatchObject({ status: 200 });
+  expect(await launchAt(NESTED_DEPTH_MAX + 1)).toMatchObject({
+    status: 400,
+    text: expect.stringContaining("(NESTED_DEPTH_MAX)"),
+  });
 });

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { type AddressInfo, Server, Socket } from "node:net";
-import { duplexPair } from "node:stream";
+import { type Duplex, duplexPair } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test, vi } from "vitest";
 import { limitNamed } from "../../../scripts/limits.ts";
@@ -18,7 +18,7 @@ import { createTlsPort } from "../../../src/host/tls/port.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
 import { startNamesServer } from "../../../src/names/server.ts";
 import { lasting } from "../../support/certificates.ts";
-import { Rig } from "../agents/";
+import { Rig } from "../agents/rig/rig.ts";
 import { startApi } from "../api/support/fixture.ts";
 import { StandIn, stateOf, Turn } from "../frameworks/services/api/stand-in.ts";
 
@@ -106,12 +106,23 @@ test("a TLS port names its connection limit too", async () => {
   expect(await firstBytes(connect())).toMatch(/503 .*\(ONE\)/s);
 });
 
-function send(server: Server, path: string, method = "GET", accept = "*/*") {
+function connectInMemory(server: Server): Duplex {
   const [near, far] = duplexPair();
-  server.emit("connection", far);
+  const ignore = () => far;
+  server.emit(
+    "connection",
+    Object.assign(far, { setTimeout: ignore, setNoDelay: ignore, remoteAddress: HOST, localAddress: HOST }),
+  );
   cleanups.unshift(() => far.destroy());
+  return near;
+}
+
+function send(server: Server, path: string, method = "GET", accept = "*/*") {
   const headers = { Host: HOST, Accept: accept, "Content-Type": "application/json" };
-  return request({ path, method, headers, createConnection: () => near }).on("error", () => undefined);
+  const ignore = () => undefined;
+  return request({ path, method, headers, createConnection: () => connectInMemory(server) })
+    .on("error", ignore)
+    .on("response", (response) => response.on("error", ignore));
 }
 
 /** Opens `count` streams, which must succeed. @returns their responses */

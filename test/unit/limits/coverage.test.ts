@@ -14,6 +14,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   CONVERSIONS_PER_ACCEPT_MAX: "state/operations.test.ts",
   DEFINITION_CHARACTERS_MAX: "frameworks/services/api/api.test.ts",
   MEMBERS_MAX: "raft/changes.test.ts",
+  NESTED_DEPTH_MAX: "agents/containers.test.ts",
   OPERATIONS_PER_FRAMEWORK_MAX: "state/operation-feedback.test.ts",
   PROTOBUF_DEPTH_MAX: "contract/codec.test.ts",
   REGEXES_CHARACTERS_MAX: "api/offer-policy.test.ts",

@@ -1,0 +1,20 @@
+// An agent with too many old sandboxes removes the oldest.
+import { expect, test } from "vitest";
+import type { Core } from "../../../src/agents/core.ts";
+import { SANDBOXES_KEPT_MAX } from "../../../src/agents/limits.ts";
+import { sweepSandboxes } from "../../../src/agents/supervisor.ts";
+import { Rig } from "../agents/rig/rig.ts";
+
+test("SANDBOXES_KEPT_MAX", async () => {
+  const core = (await new Rig().startAgent()).facts as Core;
+  const add = (path: string, ageMs: number) =>
+    core.sandboxes.set(path, { path, endedMs: core.now.steadyMs - ageMs });
+  for (let age = 1; age <= SANDBOXES_KEPT_MAX; age++) add(`aged-${age}`, age);
+  sweepSandboxes(core);
+  expect(core.sandboxes.size).toBe(SANDBOXES_KEPT_MAX);
+  add("newest", 0);
+  sweepSandboxes(core);
+  expect(core.effects.filter((effect) => effect.do === "remove-sandbox")).toEqual([
+    { do: "remove-sandbox", path: `aged-${SANDBOXES_KEPT_MAX}` },
+  ]);
+});
