@@ -1,5 +1,6 @@
 // `tepui recover`: when most masters of a cluster are gone for good, one that survived becomes a cluster of its own.
 import { Command } from "commander";
+import { type Candidate, lossOfRecovering } from "../host/compare-survivors.ts";
 import { EXIT } from "../host/exit-codes.ts";
 import { lockFolder } from "../host/folder-lock.ts";
 import { nodeRandom } from "../host/node-random.ts";
@@ -21,6 +22,12 @@ const settings: readonly Setting[] = [
       "the surviving master: its name, and the host:port of its Raft port and its API, as it will be started",
     separator: ";",
   },
+  {
+    flags: "--compare <path>",
+    description:
+      "another master's data directory, or a copy of it; refuse if it holds acknowledged writes that this one lacks",
+    separator: ";",
+  },
   { flags: "--yes", description: "do it without asking" },
 ];
 
@@ -29,6 +36,7 @@ type Self = ReturnType<typeof parseMembers>[number];
 interface RecoverFlags {
   readonly dataDir: string;
   readonly member?: readonly string[];
+  readonly compare?: readonly string[];
   readonly yes?: boolean;
 }
 
@@ -48,6 +56,7 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
     const survivor = await surveySurvivor(flags.dataDir);
     print(described(survivor, self));
     checkMember(survivor, self);
+    await compare({ dataDirectory: flags.dataDir, log: survivor }, flags.compare ?? []);
     if (flags.yes !== true && !(await isAgreed("recover"))) {
       print("Nothing was changed.");
       process.exitCode = EXIT.failed;
@@ -59,6 +68,23 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
   } finally {
     await lock.release();
   }
+}
+
+/** @throws Error if one of the other directories holds acknowledged writes that the chosen one lacks */
+async function compare(chosen: Candidate, directories: readonly string[]): Promise<void> {
+  if (directories.length === 0) {
+    print(
+      "This log was not compared with any other. If another master's data directory survives, pass it with --compare: " +
+        "the longest log is not always the newest.",
+    );
+    return;
+  }
+  const others: Candidate[] = [];
+  for (const dataDirectory of directories)
+    others.push({ dataDirectory, log: await surveySurvivor(dataDirectory) });
+  const loss = lossOfRecovering(chosen, others);
+  if (loss !== null) throw new Error(loss);
+  print(`This log lacks no acknowledged write that ${directories.join(" or ")} holds.`);
 }
 
 function described(survivor: Survivor, self: Self): readonly string[] {

@@ -25,6 +25,8 @@ export interface Survivor {
   readonly lastTerm: Term;
   /** Entries up to here are known to have been committed; later ones may or may not have been acknowledged. */
   readonly committedIndex: LogIndex;
+  /** The position of the newest snapshot, then the first entry of each later term. */
+  readonly termStarts: readonly LogPoint[];
   /** The newest membership in log or snapshot; null for a cluster that never changed its founding members. */
   readonly membership: Membership | null;
   readonly frameworks: number;
@@ -45,10 +47,13 @@ export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
     damage,
   } = await surveyRecords(dataDirectory);
   let last: LogPoint = { index: snapshotIndex, term: snapshotTerm };
+  const termStarts = [last];
   let membership = old;
   let committed = Math.max(noted, snapshotIndex);
   for await (const record of effectiveEntries(dataDirectory)) {
     if (record.kind === "damage" || record.entry.index <= snapshotIndex) continue;
+    const { index, term } = record.entry;
+    if (term !== last.term) termStarts.push({ index, term });
     last = record.entry;
     membership = decodeMembershipEntry(record.entry.payload) ?? membership;
     for (const event of contentOf(record.entry)?.events ?? [])
@@ -61,6 +66,7 @@ export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
     lastIndex: last.index,
     lastTerm: last.term,
     committedIndex: asIndex(Math.min(committed, last.index)),
+    termStarts,
     membership,
     frameworks: state.frameworks.size,
     agents: state.agents.size,

@@ -15,6 +15,7 @@ import {
   type TestCluster,
 } from "../support/cluster.ts";
 import { CHECKOUT, commandOf, unpackVersion } from "../support/old-version.ts";
+import { tepui } from "../support/tepui.ts";
 
 const PREVIOUS_RELEASE = "dc2333f2";
 const UNCOMMITTED_WRITES = 8;
@@ -76,6 +77,25 @@ async function snapshotWithUncommittedEntries(leader: LocalProcess): Promise<str
   return snapshot;
 }
 
+async function expectRecoverToRefuse(snapshot: string, master: LocalProcess): Promise<void> {
+  const member = `${master.name}=127.0.0.1:${Number(master.api.split(":")[1]) + 2},${master.api}`;
+  const current = dataDirectoryOf(master);
+  const before = await logOf(snapshot);
+  const refused = await tepui([
+    "recover",
+    "--yes",
+    "--data-dir",
+    snapshot,
+    "--member",
+    member,
+    "--compare",
+    current,
+  ]);
+  expect(refused.stderr).toContain(`Recover from ${current},`);
+  expect(refused.code).toBe(1);
+  expect(await logOf(snapshot)).toEqual(before);
+}
+
 test.each([
   { majority: "new", restored: "new" },
   { majority: "new", restored: "old" },
@@ -102,6 +122,7 @@ test.each([
   expect(await logOf(dataDirectoryOf(follower))).not.toContain(overwritten.at(-1));
 
   await follower.end("SIGKILL");
+  if (majority === restored) await expectRecoverToRefuse(snapshot, follower);
   await rm(dataDirectoryOf(follower), { recursive: true });
   await cp(snapshot, dataDirectoryOf(follower), { recursive: true });
   await start([follower], restored);

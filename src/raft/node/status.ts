@@ -7,7 +7,7 @@ import { knownLeader, type RaftState } from "../state.ts";
 import type { Membership } from "../types.ts";
 
 const RECOVERY =
-  "If nobody leads although all masters are up, stop them and run tepui recover on the one whose log goes furthest";
+  "If nobody leads although all masters are up, stop them and compare their data directories with tepui recover --compare";
 
 export interface FollowerStatus {
   readonly id: MemberId;

@@ -18,6 +18,11 @@ import type { RaftState } from "../state.ts";
 import { promisedTo } from "./committing.ts";
 import { termAt } from "./entry-log.ts";
 
+/** Names no data directory: the leader may have acknowledged writes since, and the other member's log lacks those. */
+const CONFLICT_ADVICE =
+  "Each side may hold acknowledged writes that the other lacks. Stop all masters, keep every data directory, " +
+  "and compare them with tepui recover --compare (docs/operations.md)";
+
 /** Two histories of one cluster: an operator has to choose. */
 export class HistoryConflict extends Error {
   constructor(message: string) {
@@ -51,7 +56,7 @@ export function refuse(state: RaftState, leader: MemberId, index: LogIndex, out:
   out.messages.push(objection(state, leader, last));
   out.conflict =
     `${leader} leads without ${lost}, which the cluster had committed and this member (${state.self}) ` +
-    `still holds: a majority has lost the ends of its logs. This member drops nothing. ${advice(state.self)}`;
+    `still holds: a majority has lost the ends of its logs. This member drops nothing. ${CONFLICT_ADVICE}`;
 }
 
 /** Tells a candidate what its log lacks, if it does and no leader is there anyway. */
@@ -68,7 +73,7 @@ export function onObjection(state: RaftState, { from, index, entryTerm }: Object
   if (state.role.kind === "leader") {
     out.conflict =
       `this member (${state.self}) leads without entry ${index}, which the cluster had committed and ${from} still holds: ` +
-      `a majority has lost the ends of its logs. ${advice(from)}`;
+      `a majority has lost the ends of its logs. ${CONFLICT_ADVICE}`;
     return;
   }
   state.lacking = { index, term: entryTerm };
@@ -93,11 +98,4 @@ function lacks({ log }: RaftState, index: LogIndex, term: Term): boolean {
 function objection(state: RaftState, to: MemberId, index: LogIndex): Objection {
   const { self: from, term, log } = state;
   return { kind: "objection", from, to, term, index, entryTerm: termAt(log, index) ?? log.baseTerm };
-}
-
-function advice(holder: MemberId): string {
-  return (
-    `To keep what was committed, stop all masters and make a new cluster of ${holder}'s data directory with tepui recover; ` +
-    "the others then join it anew (docs/operations.md)"
-  );
 }
