@@ -9,6 +9,7 @@ import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { SimNetwork } from "../src/simulation/virtual/sim-network.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
+import { DiskRollback } from "./disk-rollback.ts";
 import { beginFaults } from "./fault-schedule.ts";
 import type { Operator } from "./operator.ts";
 import { FAULT_KINDS, type FaultKind, type SimOptions } from "./options.ts";
@@ -44,12 +45,23 @@ export class Faults {
   readonly #wrongMs = new Map<Machine, number>();
   /** Of its own, so that all else goes as it went before there were such clocks. */
   readonly #clocks: Random;
+  readonly #rollback: DiskRollback<MasterMachine>;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
 
   constructor(parts: FaultParts) {
     const { masters, agents, frameworks, operator } = parts;
     this.#parts = parts;
     this.#clocks = seededRandom(`${parts.options.seed} clocks`);
+    this.#rollback = new DiskRollback({
+      seed: parts.options.seed,
+      loop: parts.loop,
+      trace: parts.trace,
+      members: masters,
+      statusOf: ({ master }) => master?.raft.status(),
+      onRepaired: (machine) => {
+        if (machine.damage === "rolled-back") machine.damage = "none";
+      },
+    });
     this.#inject = {
       "master-killed": () => this.#down(masters, (machine) => machine.kill()),
       "master-power-lost": () => this.#down(masters, (machine) => machine.losePower()),
@@ -62,6 +74,7 @@ export class Faults {
       "master-slow": () => this.#slowDown(this.#one(masters)),
       "master-rots": () => this.#loseData("sector"),
       "master-wiped": () => this.#loseData("all"),
+      "master-disk-rolled-back": () => this.#rollBackDisk(),
       "leader-transferred": () => operator.transfer(),
       "member-replaced": () => operator.replaceOne(),
       "agent-killed": () => this.#down(agents, (machine) => machine.kill()),
@@ -90,6 +103,8 @@ export class Faults {
     const { counts } = this;
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
     beginFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
+    if (options.faultEveryMs["master-disk-rolled-back"] !== undefined)
+      this.#rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
   /** Nothing new goes wrong; what is wrong stays so. */
@@ -208,6 +223,15 @@ export class Faults {
     const most = Math.floor((masters.length - 1) / 2);
     if (operator.isReplacing() || damaged.length >= most || machine.damage !== "none") return;
     machine.loseData(loss);
+    this.#later(options.downMs, () => machine.start());
+  }
+
+  #rollBackDisk(): void {
+    const { masters, operator, options } = this.#parts;
+    if (operator.isReplacing() || masters.some(({ damage }) => damage !== "none")) return;
+    const machine = this.#rollback.inject();
+    if (machine === null) return;
+    machine.damage = "rolled-back";
     this.#later(options.downMs, () => machine.start());
   }
 

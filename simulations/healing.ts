@@ -43,7 +43,7 @@ export function drawCore(random: Random, { masters, agents, frameworks }: Core):
   const size = between(random, majority, masters.length);
   const shuffled = shuffle(random, masters);
   const whole = shuffled.filter(({ damage }) => damage === "none");
-  const others = shuffled.filter(({ damage }) => damage === "suspected" || damage === "healing");
+  const others = shuffled.filter(({ damage }) => damage !== "none" && damage !== "amnesia");
   return {
     masters: [...whole, ...others].slice(0, size),
     agents: shuffle(random, agents).slice(0, between(random, 1, agents.length)),

@@ -47,6 +47,7 @@ export const FAULT_KINDS = [
   "connection-broken",
   "clock-stepped",
   "master-busy",
+  "master-disk-rolled-back",
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -157,7 +158,7 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
     clockOffsetMsMax: pick(random, [0, 50, 2_000]),
     disk: swarmDisk(random),
     faultsFromTheStart: chance(random, 1 / 8),
-    faultEveryMs: swarmFaults(random, seededRandom(`busy ${seed}`)),
+    faultEveryMs: swarmFaults(random, seededRandom(`busy ${seed}`), seededRandom(`rollback ${seed}`)),
     downMs: pick(random, [
       { low: 50, high: 2_000 },
       { low: 1_000, high: 20_000 },
@@ -246,13 +247,15 @@ function swarmDisk(random: Random): DiskFaults {
   };
 }
 
-function swarmFaults(random: Random, busy: Random): SimOptions["faultEveryMs"] {
+function swarmFaults(random: Random, busy: Random, rollback: Random): SimOptions["faultEveryMs"] {
   const rates: Partial<Record<FaultKind, number>> = {};
   for (const kind of FAULT_KINDS) {
-    if (kind === "master-busy") continue;
+    if (kind === "master-busy" || kind === "master-disk-rolled-back") continue;
     if (chance(random, 1 / 2)) rates[kind] = pick(random, [3_000, 10_000, 30_000, 60_000]);
   }
-  return chance(busy, 1 / 2) ? { ...rates, "master-busy": pick(busy, [300, 3_000, 30_000]) } : rates;
+  if (chance(busy, 1 / 2)) rates["master-busy"] = pick(busy, [300, 3_000, 30_000]);
+  if (chance(rollback, 1 / 2)) rates["master-disk-rolled-back"] = pick(rollback, [1_000, 3_000, 10_000]);
+  return rates;
 }
 
 function swarmRaft(random: Random): Partial<RaftTuning> {

@@ -8,7 +8,7 @@ import { hunt } from "./hunting.ts";
 import { bugOf, edited } from "./mutant.ts";
 
 /** Of promises, membership, reads, replication and the disk. */
-const HUNTED = ["3a", "4a", "6a", "9a", "17a"];
+const HUNTED = ["3a", "4a", "6a", "8b", "9a", "17a"];
 const BUDGET_S = 30;
 
 describe("mutants", () => {

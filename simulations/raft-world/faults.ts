@@ -7,6 +7,7 @@ import type { EventLoop, Life } from "../../src/simulation/virtual/event-loop.ts
 import type { Range } from "../../src/simulation/virtual/sim-disk.ts";
 import type { SimNetwork } from "../../src/simulation/virtual/sim-network.ts";
 import type { Trace } from "../../src/simulation/virtual/trace.ts";
+import { DiskRollback } from "../disk-rollback.ts";
 import { beginFaults } from "../fault-schedule.ts";
 import { addressOf, type MemberMachine } from "./member.ts";
 import { FAULT_KINDS, type FaultKind, type RaftWorldOptions } from "./options.ts";
@@ -34,6 +35,7 @@ const CONDITIONS = ["down", "disk-hangs", "isolated", "deaf", "mute", "half-cut"
 export class RaftFaults {
   /** How often each has happened. */
   readonly counts = new Map<FaultKind, number>();
+  readonly rollback: DiskRollback<MemberMachine>;
   readonly #parts: RaftFaultParts;
   readonly #life: Life = { name: "faults", alive: true };
   #begun = false;
@@ -41,6 +43,13 @@ export class RaftFaults {
 
   constructor(parts: RaftFaultParts) {
     this.#parts = parts;
+    this.rollback = new DiskRollback({
+      seed: parts.options.seed,
+      loop: parts.loop,
+      trace: parts.trace,
+      members: parts.members,
+      statusOf: ({ process }) => process?.node.status(),
+    });
     this.#inject = {
       killed: () => this.#down((machine) => machine.kill()),
       "power-lost": () => this.#down((machine) => machine.losePower()),
@@ -59,6 +68,7 @@ export class RaftFaults {
       "member-added": () => this.#change("add-learner"),
       "member-promoted": () => this.#change("promote"),
       "member-removed": () => this.#change("remove"),
+      "disk-rolled-back": () => this.#rollBackDisk(),
     };
   }
 
@@ -68,6 +78,8 @@ export class RaftFaults {
     const { counts } = this;
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
     beginFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
+    if (options.faultEveryMs["disk-rolled-back"] !== undefined)
+      this.rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
   /** Strikes a new leader, now and then, while it has not yet settled in. */
@@ -201,6 +213,11 @@ export class RaftFaults {
       (membership) => trace.line(name, `done: ${kind}`, () => membership),
       (error: unknown) => trace.line(name, `not done: ${kind}`, () => String(error)),
     );
+  }
+
+  #rollBackDisk(): void {
+    const machine = this.rollback.inject();
+    if (machine !== null) this.#later(this.#parts.options.downMs, () => machine.start());
   }
 
   #failDisk(machine: MemberMachine): void {

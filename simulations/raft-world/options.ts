@@ -31,6 +31,7 @@ export const FAULT_KINDS = [
   "member-added",
   "member-promoted",
   "member-removed",
+  "disk-rolled-back",
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -106,7 +107,7 @@ export function raftSwarm(seed: string, ticks: number): RaftWorldOptions {
     clockDriftPpmMax: pick(random, [0, 100, 20_000]),
     clockOffsetMsMax: pick(random, [0, 2_000]),
     disk: swarmDisk(random),
-    faultEveryMs: swarmFaults(random),
+    faultEveryMs: swarmFaults(random, seededRandom(`rollback ${seed}`)),
     coups: pick(random, [0, 0, 0.3, 0.8]),
     struckVoters: pick(random, [0, 0, 0.1, 0.5]),
     atLeader: pick(random, [0, 0.5, 0.9]),
@@ -174,13 +175,15 @@ function swarmDisk(random: Random): DiskFaults {
   };
 }
 
-function swarmFaults(random: Random): RaftWorldOptions["faultEveryMs"] {
+function swarmFaults(random: Random, rollback: Random): RaftWorldOptions["faultEveryMs"] {
   const rates: Partial<Record<FaultKind, number>> = {};
   const changes = chance(random, 1 / 3) ? pick(random, [700, 2_000, 5_000]) : undefined;
   for (const kind of FAULT_KINDS) {
     // Members that only go or only come are soon a membership that nothing changes any more.
     if (kind.startsWith("member-")) {
       if (changes !== undefined) rates[kind] = changes;
+    } else if (kind === "disk-rolled-back") {
+      if (chance(rollback, 1 / 2)) rates[kind] = pick(rollback, [300, 700, 2_000]);
     } else if (chance(random, 2 / 5)) rates[kind] = pick(random, [700, 2_000, 5_000, 15_000]);
   }
   return rates;

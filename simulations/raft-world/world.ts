@@ -218,10 +218,11 @@ export class RaftWorld {
   /** Half of the time without the leader, if there is one: a leader can do more harm than others. */
   #majority(): ReadonlySet<MemberMachine> {
     const random = seededRandom(`${this.options.seed} core`);
-    const rest = [...this.members];
+    // A member does not vote while its log is repaired, so the majority must do without it.
+    const rest = this.members.filter((machine) => machine !== this.#faults.rollback.unrepaired);
     const core = new Set<MemberMachine>();
     const leader = rest.findIndex(({ process }) => process?.node.status().role === "leader");
-    if (leader >= 0 && chance(random, 1 / 2)) rest.splice(leader, 1);
+    if (leader >= 0 && rest.length === this.members.length && chance(random, 1 / 2)) rest.splice(leader, 1);
     while (core.size * 2 <= this.members.length) {
       const machine = pick(random, rest);
       rest.splice(rest.indexOf(machine), 1);

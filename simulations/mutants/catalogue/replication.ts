@@ -73,6 +73,32 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     ticks: 3_000,
   },
   {
+    id: "8b",
+    why: "Leader and follower trust the match index after the follower's disk was rolled back to uncommitted entries.",
+    edits: [
+      ...TRUSTS_HEARTBEATS,
+      {
+        file: "src/raft/replication/rollback.ts",
+        old: "if (progress !== undefined) progress.confirmed = asIndex(0);",
+        new: "",
+      },
+      {
+        file: "src/raft/replication/leading.ts",
+        old: "forget(progress, asIndex(Math.max(below, 0) + 1));",
+        new: "progress.match = progress.confirmed = message.hintIndex; probe(progress, asIndex(message.hintIndex + 1), false);",
+      },
+    ],
+    world: "raft",
+    likely: ({ atLeader, raft, client, faultEveryMs }) =>
+      atLeader > 0 &&
+      raft.messageBytesMax === 1 &&
+      client.clients >= 4 &&
+      faultEveryMs["disk-rolled-back"] !== undefined &&
+      often(faultEveryMs.isolated),
+    seed: 973,
+    ticks: 1_500,
+  },
+  {
     id: "9a",
     why: "A follower keeps the suffix that conflicts with what the leader sends.",
     edits: [

@@ -44,9 +44,9 @@ export class MasterMachine extends Machine {
   /**
    * What its disk has lost. suspected: a sector, until it has opened its log; healing: that, until the other members have
    * made up for it; amnesia: everything, which takes all of the others. A founder begins with that. The fault model
-   * allows losses of a minority at a time.
+   * allows losses of a minority at a time. rolled-back: the disk was restored from an image, until the master has caught up.
    */
-  damage: "none" | "suspected" | "healing" | "amnesia" = "amnesia";
+  damage: "none" | "suspected" | "healing" | "amnesia" | "rolled-back" = "amnesia";
 
   #foundDamage = false;
   #api: Api | null = null;

@@ -157,6 +157,19 @@ export class SimDisk {
     this.#directories = new Set([""]);
   }
 
+  /** Replaces all content by these files, durably, as a restore from a disk snapshot does. For a machine that is off. */
+  restore(files: ReadonlyMap<string, Uint8Array>): void {
+    this.wipe();
+    for (const [path, bytes] of files) {
+      const file = new SimFile();
+      file.write(0, bytes);
+      file.synced(file.mark());
+      this.#makeDirectory(parentOf(path));
+      this.#names.set(path, file);
+    }
+    this.#durableNames = new Map(this.#names);
+  }
+
   /** Decay of one sector of one file that has content. @returns where, or null if there is nothing that could decay */
   rot(): string | null {
     const files = this.paths().filter((path) => (this.#names.get(path)?.size ?? 0) > 0);
