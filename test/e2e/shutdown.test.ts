@@ -1,10 +1,13 @@
 // SIGTERM ends every server with code 0, whichever outside service is down or silent.
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { startContainerd } from "../../src/agents/runtimes/containerd/daemon.ts";
+import { nodeClock } from "../../src/host/node-clock.ts";
+import { silentTracer } from "../../src/kernel/ports.ts";
 import { eventually, freePorts, getJson } from "../support/cluster.ts";
 import { type Running, startTepui } from "../support/tepui.ts";
 
@@ -138,4 +141,48 @@ test("an agent that is still waiting for containerd exits at the deadline", asyn
   const agent = start("agent", ...where, "--runtime", "containerd", "--containerd-address", address);
   await containerd.called;
   expect(await terminate(agent)).toEqual({ code: 0, timedOut: true });
+});
+
+test("an agent whose containerd is frozen", async () => {
+  const daemon = await startContainerd({
+    directory: join(directory, "daemon"),
+    tracer: silentTracer,
+    clock: nodeClock,
+  });
+  try {
+    const where = [
+      "--master",
+      `${HOST}:${base + 49}`,
+      "--port",
+      `${base + 41}`,
+      "--work-dir",
+      join(directory, "a3"),
+    ];
+    const agent = start("agent", ...where, "--runtime", "containerd", "--containerd-address", daemon.address);
+    await logged(agent, "agent started");
+    process.kill(daemon.pid, "SIGSTOP");
+    expect(await terminate(agent)).toEqual(ORDERLY);
+  } finally {
+    await daemon.kill();
+  }
+});
+
+test("an agent whose DNS server is silent", async () => {
+  // In namespaces of its own. The lookup of the master would outlast the test's timeout.
+  const [resolvConf, silentDns] = [join(directory, "resolv.conf"), join(directory, "silent-dns.cjs")];
+  await writeFile(resolvConf, `${`nameserver ${HOST}\n`.repeat(3)}options timeout:30 attempts:5\n`);
+  await writeFile(
+    silentDns,
+    `require("node:dgram").createSocket("udp4").on("message", () => console.error("DNS query")).bind(53, "${HOST}").unref();`,
+  );
+  const setup = 'ip link set lo up && mount --bind "$0" /etc/resolv.conf && exec "$@"';
+  const where = ["--master", "master.example:5050", "--listen", HOST, "--work-dir", join(directory, "a4")];
+  const agent = startTepui(["agent", ...where, "--runtime", "process"], {
+    inside: ["unshare", "--net", "--mount", "sh", "-c", setup, resolvConf],
+    env: { NODE_OPTIONS: `--require ${silentDns}` },
+  });
+  running.push(agent);
+  await logged(agent, "DNS query");
+  await logged(agent, "agent started");
+  expect(await terminate(agent)).toEqual(ORDERLY);
 });
