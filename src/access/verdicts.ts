@@ -4,6 +4,7 @@ import { type Acls, type Entity, entityText, type Rule } from "./acls.ts";
 import { ACTIONS, type Action, actionsOf, nameIn, type Permission, type Subject } from "./actions.ts";
 import { roleAllows } from "./caller-roles.ts";
 import type { Caller } from "./callers.ts";
+import { covers, type ServiceRule } from "./service-rules.ts";
 
 export interface Verdict {
   readonly isAllowed: boolean;
@@ -11,12 +12,6 @@ export interface Verdict {
   readonly reason: string;
   /** What ACLs say to the caller about single services, where it was asked about all: the first that covers one decides. */
   readonly services?: readonly ServiceRule[];
-}
-
-export interface ServiceRule {
-  readonly isAllowed: boolean;
-  /** As in the ACLs; absent for all. */
-  readonly paths?: readonly string[];
 }
 
 /** @param acls null where none were given. @param caller null for one that nobody knows */
@@ -45,12 +40,15 @@ function rulesAboutServices(
   permission: Permission,
 ): readonly ServiceRule[] {
   const name = caller?.name ?? null;
-  const rules = actionsOf(permission).flatMap((action) => acls?.rules.get(action) ?? []);
-  return rules.flatMap(({ principals, objects }) => {
-    if (!matches(principals, name)) return [];
-    const isAllowed = allows(principals, name) && objects.type !== "NONE";
-    return { isAllowed, ...(objects.type === "SOME" ? { paths: objects.values } : {}) };
-  });
+  return actionsOf(permission).flatMap((action) =>
+    (acls?.rules.get(action) ?? []).flatMap((rule, at) => {
+      const { principals, objects } = rule;
+      if (!matches(principals, name)) return [];
+      const isAllowed = allows(principals, name) && objects.type !== "NONE";
+      const paths = objects.type === "SOME" ? { paths: objects.values } : {};
+      return { isAllowed, ...paths, reason: ruleText(action, rule, at) };
+    }),
+  );
 }
 
 function verdictOnAction(
@@ -101,11 +99,6 @@ function matches(entity: Entity, asked: string | null): boolean {
 
 function allows(entity: Entity, asked: string | null): boolean {
   return entity.type === "ANY" || (entity.type === "SOME" && matches(entity, asked));
-}
-
-/** `eng/%` stands for all roles below `eng`, not for itself. */
-export function covers(value: string, asked: string): boolean {
-  return value === asked || (value.endsWith("/%") && asked.startsWith(value.slice(0, -1)));
 }
 
 function ruleText(action: Action, { principals, objects }: Rule, at: number): string {

@@ -1,9 +1,9 @@
-// What the masters' ACLs say about single services, for the server that holds them.
-import { covers, type ServiceRule } from "../access/verdicts.ts";
-
-export type { ServiceRule } from "../access/verdicts.ts";
-
-/** The first rule that covers the path decides; undefined: none does. */
-export function ruledOn(rules: readonly ServiceRule[], path: string): boolean | undefined {
-  return rules.find(({ paths }) => paths?.some((value) => covers(value, path)) ?? true)?.isAllowed;
-}
+// The part of src/access that the services need: they hold the paths that the masters' ACLs are about.
+export {
+  pathOfJob,
+  pathOfSecret,
+  ruleFor,
+  type ServiceRule,
+  viewRuleFor,
+} from "../access/service-rules.ts";
+export { taskUser } from "../access/task-user.ts";

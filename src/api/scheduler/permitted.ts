@@ -1,4 +1,5 @@
 // What a framework may not do fails alone, as a task's status or an operation's end tells; the rest of its call is carried out.
+import { taskUser } from "../../access/task-user.ts";
 import type { Need } from "../../contract/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import type { Accept, Operation } from "../../state/commands.ts";
@@ -70,7 +71,8 @@ function runsAs(
   executor: ExecutorInfo | undefined,
   { user, principal }: FrameworkSpec,
 ): Need {
-  const own = task?.command?.user ?? executor?.command?.user ?? user;
+  const { parameters } = (task?.container ?? executor?.container)?.docker ?? {};
+  const own = taskUser(task?.command?.user ?? executor?.command?.user ?? user, parameters);
   return { permission: "run_tasks", subject: { user: own, ...(principal === null ? {} : { principal }) } };
 }
 

@@ -49,8 +49,8 @@ test("about all services it says what holds for each, by its path", () => {
     ],
   });
   expect(verdictOn(rules, { name: "foo" }, "change_services", {}).services).toEqual([
-    { isAllowed: true, paths: ["/shop/%"] },
-    { isAllowed: false },
+    { isAllowed: true, paths: ["/shop/%"], reason: expect.stringContaining("rule 1 of change_services") },
+    { isAllowed: false, reason: expect.stringContaining("rule 3 of change_services") },
   ]);
   expect(isAllowed(rules, "foo", "change_services", { path: "/shop/web" })).toBe(true);
   expect(isAllowed(rules, "foo", "change_services", { path: "/bank" })).toBe(false);

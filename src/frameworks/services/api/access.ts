@@ -1,13 +1,13 @@
 // Who may call: the cluster's masters know everybody, and say what each may do. Where they ask nobody who they are, everybody
 // may do everything here, too.
 import type { IncomingMessage } from "node:http";
-import { ruledOn, type ServiceRule } from "../../../contract/service-rules.ts";
+import type { ServiceRule } from "../../../contract/service-rules.ts";
 import { shownBy } from "../../../contract/shown-proof.ts";
 import type { OutsideClock } from "../../sdk/outside.ts";
-import { given } from "../placement/given.ts";
+import { type Refusal, refusal } from "../definitions/refusal.ts";
 import { VERDICT_MS_MAX, VERDICTS_MAX } from "./limits.ts";
 import { message, type Reply } from "./reply.ts";
-import type { Rights } from "./restricted.ts";
+import { type Grant, Rights } from "./rights.ts";
 import type { Permission } from "./routes.ts";
 
 /** By what a caller is known: the header that it sent, or else the certificate that its connection began with. */
@@ -17,16 +17,17 @@ export interface Shown {
 }
 
 /** A master's answer to a question about a caller; rejects if none gives one. */
-export type AskMasters = (
-  shown: Shown,
-  words: readonly string[],
-) => Promise<{
+export type AskMasters = (shown: Shown, words: readonly string[]) => Promise<MastersVerdict>;
+
+interface MastersVerdict {
   readonly status: number;
+  /** The principal; absent on a cluster without authentication. */
+  readonly name?: string;
   readonly isAllowed: boolean;
   readonly reason: string;
   /** About single services, where that was the question; older masters know none. */
   readonly services?: readonly ServiceRule[];
-}>;
+}
 
 /** All of these, for each permission: whoever changes services has tasks run, and ends those of the framework. */
 const QUESTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = {
@@ -36,85 +37,89 @@ const QUESTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = 
 /** Rules about single services come before that. */
 const ACTIONS: Readonly<Record<Permission, string>> = { see: "view_services", change: "change_services" };
 
-interface Verdict {
-  /** Of what no rule is about; null: it may. */
+interface Verdict extends Grant {
+  readonly principal: string | null;
+  /** The response to a request that is not about single paths; null if it is allowed. */
   readonly refusal: Reply | null;
-  readonly rules: readonly ServiceRule[];
 }
 
 export type Admission =
   | { readonly kind: "refused"; readonly reply: Reply }
-  /** To the services without `rights`, or with those that it has. */
-  | { readonly kind: "admitted"; readonly rights?: Rights };
+  | { readonly kind: "admitted"; readonly rights: Rights };
+
+/** A read request has no use for a change_services verdict unless it grants views. */
+const NO_CHANGES: Grant = { rules: [], denial: "the request only reads" };
 
 export class Gate {
-  readonly #ask: AskMasters;
+  readonly #askMasters: AskMasters;
   readonly #clock: OutsideClock;
-  readonly #verdicts: Map<string, { readonly verdict: Verdict; readonly until: number }> = new Map();
+  readonly #cache = new Map<string, { readonly verdict: MastersVerdict; readonly until: number }>();
 
   constructor(ask: AskMasters, clock: OutsideClock) {
-    this.#ask = ask;
+    this.#askMasters = ask;
     this.#clock = clock;
   }
 
-  /** @param isByPath what is asked for is single services: who has a right to some may come */
+  /** @param isByPath the route is about single services, jobs or secrets, so a rule for some paths is enough to enter */
   async admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
     const shown = shownIn(request);
     const own = await this.#verdict(shown, permission);
-    const { refusal, rules } = own;
-    // What a caller may do to some is of no use for what concerns all.
-    const isOfSome = isByPath && rules.some(({ isAllowed }) => isAllowed);
-    if (refusal !== null && (!isOfSome || refusal.status !== 403)) return { kind: "refused", reply: refusal };
-    if (!isByPath) return { kind: "admitted" };
-    const see = permission === "see" ? own : await this.#verdict(shown, "see");
-    if (see.refusal !== null && see.refusal.status !== 403) return { kind: "refused", reply: see.refusal };
-    const [maySee, mayChange] = [rightIn(see), rightIn(own)];
-    if (maySee === undefined && mayChange === undefined) return { kind: "admitted" };
-    return { kind: "admitted", rights: { ...given({ maySee, mayChange }) } };
+    const { refusal: reply, principal } = own;
+    if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "refused", reply };
+    const needsOther = isByPath && (permission === "change" || reply !== null);
+    const other = needsOther
+      ? await this.#verdict(shown, permission === "see" ? "change" : "see")
+      : undefined;
+    const failure = other?.refusal ?? null;
+    if (failure !== null && failure.status !== 403) return { kind: "refused", reply: failure };
+    const [view, change] = permission === "see" ? [own, other ?? NO_CHANGES] : [other ?? own, own];
+    const allowsSome = [...own.rules, ...change.rules].some(({ isAllowed }) => isAllowed);
+    if (reply !== null && !allowsSome) return { kind: "refused", reply };
+    const runAs = (user: string) => this.#refusalToRunAs(shown, user);
+    return { kind: "admitted", rights: new Rights({ principal, view, change, runAs }) };
   }
 
   async #verdict(shown: Shown, permission: Permission): Promise<Verdict> {
-    const key = `${permission} ${JSON.stringify(shown)}`;
-    const now = this.#clock.monotonicMs();
-    const known = this.#verdicts.get(key);
-    if (known !== undefined && known.until > now) return known.verdict;
-    const verdict = await this.#verdictNow(shown, permission);
-    if (verdict.refusal?.status === 503) return verdict;
-    if (this.#verdicts.size >= VERDICTS_MAX) this.#verdicts.clear();
-    this.#verdicts.set(key, { verdict, until: now + VERDICT_MS_MAX });
-    return verdict;
-  }
-
-  async #verdictNow(shown: Shown, permission: Permission): Promise<Verdict> {
-    const refusal = await this.#refusalOfAll(shown, permission);
-    if (refusal !== null && refusal.status !== 403) return { refusal, rules: [] };
+    const failed = (reply: Reply): Verdict => ({ principal: null, refusal: reply, denial: "", rules: [] });
+    let principal: string | null = null;
+    let denied: Pick<Verdict, "refusal" | "denial"> = { refusal: null, denial: null };
+    for (const words of QUESTIONS[permission]) {
+      const { status, name = null, isAllowed, reason } = await this.#ask(shown, words);
+      if (status === 401)
+        return failed({ ...message(401, reason), headers: { "WWW-Authenticate": 'Basic realm="tepui"' } });
+      if (status !== 200) return failed(unclear(reason));
+      principal = name;
+      if (isAllowed) continue;
+      denied = { refusal: message(403, `Not allowed here (${words.join(" ")}): ${reason}`), denial: reason };
+      break;
+    }
     const { status, reason, services: rules = [] } = await this.#ask(shown, [ACTIONS[permission]]);
     // 400: a master of an older version, which has no such rules.
-    return { refusal: status === 200 || status === 400 ? refusal : unclear(reason), rules };
+    return status === 200 || status === 400 ? { principal, rules, ...denied } : failed(unclear(reason));
   }
 
-  async #refusalOfAll(shown: Shown, permission: Permission): Promise<Reply | null> {
-    for (const words of QUESTIONS[permission]) {
-      const { status, isAllowed, reason } = await this.#ask(shown, words);
-      if (status === 401) {
-        const refusal = message(401, reason);
-        return { ...refusal, headers: { "WWW-Authenticate": 'Basic realm="tepui"' } };
-      }
-      if (status !== 200) return unclear(reason);
-      if (!isAllowed) return message(403, `Not allowed here (${words.join(" ")}): ${reason}`);
-    }
-    return null;
+  async #refusalToRunAs(shown: Shown, user: string): Promise<Refusal | undefined> {
+    const { status, isAllowed, reason } = await this.#ask(shown, ["run_tasks", user]);
+    if (status !== 200) return refusal(503, `The masters do not say who may run tasks: ${reason}`);
+    const hint = user === "root" ? '. A definition without "user" runs as root' : "";
+    return isAllowed ? undefined : refusal(403, `Not allowed here (run_tasks ${user}): ${reason}${hint}`);
+  }
+
+  async #ask(shown: Shown, words: readonly string[]): Promise<MastersVerdict> {
+    const key = JSON.stringify([shown, words]);
+    const now = this.#clock.monotonicMs();
+    const known = this.#cache.get(key);
+    if (known !== undefined && known.until > now) return known.verdict;
+    const verdict = await this.#askMasters(shown, words);
+    if (![200, 400, 401].includes(verdict.status)) return verdict;
+    if (this.#cache.size >= VERDICTS_MAX) this.#cache.clear();
+    this.#cache.set(key, { verdict, until: now + VERDICT_MS_MAX });
+    return verdict;
   }
 }
 
 function unclear(reason: string): Reply {
   return message(503, `The masters do not say who may call: ${reason}`);
-}
-
-/** Undefined: to all. */
-function rightIn({ refusal, rules }: Verdict): ((id: string) => boolean) | undefined {
-  if (refusal === null && rules.every(({ isAllowed }) => isAllowed)) return undefined;
-  return (id) => ruledOn(rules, id) ?? refusal === null;
 }
 
 function shownIn(request: IncomingMessage): Shown {

@@ -146,7 +146,7 @@ class HttpApi implements ServicesApi {
       return { status: 405 };
     const admission = await this.#gate?.admit(request, "see", true);
     if (admission?.kind === "refused") return admission.reply;
-    if (admission?.rights !== undefined)
+    if (admission?.rights.seesAll === false)
       return message(403, "Events are told of all services, and there are some that you may not see");
     if (this.#events.readers >= limits.EVENT_STREAMS_MAX)
       return message(503, `${limits.EVENT_STREAMS_MAX} event streams are open (EVENT_STREAMS_MAX)`);

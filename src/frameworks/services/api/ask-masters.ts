@@ -49,5 +49,6 @@ function verdictIn(status: number, text: string, asked: string | undefined): Awa
   if (asked !== undefined && name !== asked && name !== null)
     return { status, isAllowed: false, reason: "the masters know nobody by certificates of others yet" };
   const rules = services === undefined ? {} : { services };
-  return { status, isAllowed: isAllowed === true, reason: String(reason), ...rules };
+  const principal = typeof name === "string" ? { name } : {};
+  return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules };
 }

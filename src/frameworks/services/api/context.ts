@@ -6,11 +6,14 @@ import type { OutsideClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { EventHub } from "./event-hub.ts";
 import type { UsedServices } from "./restricted.ts";
+import type { Rights } from "./rights.ts";
 import { timeText } from "./time-text.ts";
 import type { Traffic } from "./traffic.ts";
 
 export interface ApiContext extends JobsApiContext {
   readonly services: UsedServices;
+  /** Of the requesting user, on routes that are authorized by path. */
+  readonly rights?: Rights;
   readonly settings: DefinitionSettings;
   readonly clock: OutsideClock;
   readonly tracer: Tracer;

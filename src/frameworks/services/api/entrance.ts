@@ -1,12 +1,17 @@
 // The way of a request to its row in the table of routes: what holds for all of them is checked here, in Marathon's order.
 import type { IncomingMessage } from "node:http";
+import { pathOfJob } from "../../../contract/service-rules.ts";
+import { JobForbidden, restrictedJobs } from "../../jobs/api/restricted.ts";
+import { absolutePath, type Refusal } from "../definitions/index.ts";
 import type { Services } from "../parts.ts";
 import type { Gate } from "./access.ts";
 import type { ApiContext } from "./context.ts";
 import { isAcceptable, isReadable } from "./media-types.ts";
-import { message, type Reply } from "./reply.ts";
-import { clientIpOf, schemeOf } from "./request.ts";
+import { message, type Reply, refused } from "./reply.ts";
+import { type ApiRequest, clientIpOf, schemeOf } from "./request.ts";
 import { RestrictedServices } from "./restricted.ts";
+import type { Rights } from "./rights.ts";
+import type { Route } from "./routes.ts";
 import { type Routed, routed } from "./routing.ts";
 
 export interface Target {
@@ -15,8 +20,10 @@ export interface Target {
   readonly query: URLSearchParams;
 }
 
-/** Single services, which callers may have rights to one by one. */
+/** Routes about single services, which are authorized by path. */
 const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks)(\/|$)/;
+/** Those of Metronome and Chronos, likewise. */
+const OF_JOBS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 
 const UNKNOWN = message(500, "URI not found");
 
@@ -49,12 +56,10 @@ export async function enter(
   if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
   if (body.length > 0 && !isReadable(route, headers["content-type"]))
     return message(415, "Unsupported Media Type");
-  const admission = await gate?.admit(request, route.permission, BY_PATH.test(route.path));
+  const isByPath = BY_PATH.test(route.path) || OF_JOBS.test(route.path);
+  const admission = await gate?.admit(request, route.permission, isByPath);
   if (admission?.kind === "refused") return admission.reply;
-  const { rights } = admission ?? {};
-  const own =
-    rights === undefined ? context : { ...context, services: new RestrictedServices(services, rights) };
-  return await route.handle(own, {
+  const asked = {
     method,
     path: url.split("?")[0] ?? "/",
     named,
@@ -62,7 +67,38 @@ export async function enter(
     body,
     clientIp: clientIpOf(request),
     origin: `${schemeOf(request)}://${headers.host ?? context.about.address}`,
-  });
+  };
+  if (admission === undefined || !isByPath) return await route.handle(context, asked);
+  return await handleAs(admission.rights, { ...context, services }, route, asked);
+}
+
+async function handleAs(
+  rights: Rights,
+  context: ApiContext & { readonly services: Services },
+  route: Route,
+  request: ApiRequest,
+): Promise<Reply> {
+  const refusal = refusalOfTarget(rights, route, request);
+  if (refusal !== undefined) return refused(refusal);
+  const services = new RestrictedServices(context.services, rights);
+  const jobs = context.jobs === undefined ? {} : { jobs: restrictedJobs(context.jobs, rights) };
+  try {
+    return await route.handle({ ...context, rights, services, ...jobs }, request);
+  } catch (error) {
+    if (error instanceof JobForbidden) return refused(error.refusal);
+    throw error;
+  }
+}
+
+/** Refuses a request for one app, pod or job whether or not it exists, so that the response can name the rule. */
+function refusalOfTarget(rights: Rights, route: Route, { named: { id } }: ApiRequest): Refusal | undefined {
+  const isJob = OF_JOBS.test(route.path);
+  const isService = /^\/v2\/(apps|pods|queue)\//.test(route.path) && id?.endsWith("*") !== true;
+  if (id === undefined || !(isJob || isService)) return undefined;
+  const path = isJob ? pathOfJob(id) : absolutePath(`/${id}`);
+  if (route.permission === "change") return rights.refusalToChange(path);
+  // Clients try a name as an app and as a pod before they try it as a group.
+  return !isJob && rights.maySee(`${path}/%`) ? undefined : rights.refusalToSee(path);
 }
 
 function options(found: Exclude<Routed, { kind: "unknown" }>): Reply {

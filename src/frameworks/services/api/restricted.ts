@@ -2,12 +2,15 @@
 // there for it, and what would change one that it may not change is refused as a whole.
 import { err, type Result } from "../../../kernel/result.ts";
 import { isSameValue } from "../core/same-value.ts";
+import { countOf, isSameConfig } from "../core/spec.ts";
 import { keysOfChanges } from "../definitions/changed-map.ts";
 import { parentsOf, ROOT } from "../definitions/paths.ts";
-import { type Refusal, refusal } from "../definitions/refusal.ts";
+import type { Refusal } from "../definitions/refusal.ts";
 import type { PathId } from "../definitions/types.ts";
-import type { Group, ServicesState, Wanted } from "../model.ts";
+import type { Group, RunSpec, ServicesState, Wanted } from "../model.ts";
 import type { Changed, ChangeOptions, Killed, KillOptions, Locked, Services } from "../parts.ts";
+import { type LaunchNeeds, needsOfSpec } from "./launch-needs.ts";
+import type { Rights } from "./rights.ts";
 
 /** What handlers use of the services. */
 export interface UsedServices extends Pick<Services, "state" | "resetDelay"> {
@@ -22,12 +25,6 @@ export interface UsedServices extends Pick<Services, "state" | "resetDelay"> {
   ): Promise<Result<Changed | undefined, Locked | Refusal>>;
 }
 
-/** By the paths of apps, pods and groups; left out: all of them. */
-export interface Rights {
-  readonly maySee?: (id: PathId) => boolean;
-  readonly mayChange?: (id: PathId) => boolean;
-}
-
 export class RestrictedServices implements UsedServices {
   readonly #services: Services;
   readonly #rights: Rights;
@@ -40,22 +37,33 @@ export class RestrictedServices implements UsedServices {
 
   state(): ServicesState {
     const all = this.#services.state();
-    const { maySee } = this.#rights;
-    if (maySee === undefined) return all;
+    const { maySee, seesAll } = this.#rights;
+    if (seesAll) return all;
     if (this.#seen?.of !== all) this.#seen = { of: all, state: seenOf(all, maySee) };
     return this.#seen.state;
   }
 
-  change<Refused>(
+  /** The core decides synchronously, so a change that names a Unix user for the first time is tried again once the masters were asked. */
+  async change<Refused>(
     change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
     options: ChangeOptions = {},
   ): Promise<Result<Changed, Refused | Locked | Refusal>> {
-    return this.#services.change<Refused | Refusal>((wanted, version) => {
+    const { restart = [] } = options;
+    let needs = needsOfAll([]);
+    let isComplete = true;
+    const changed = await this.#services.change<Refused | Refusal>((wanted, version) => {
       const next = change(wanted, version);
       if (!next.ok) return next;
-      const objection = this.#objection([...changedIn(wanted, next.value), ...(options.restart ?? [])]);
+      const forbidden = this.#objection([...changedIn(wanted, next.value), ...restart]);
+      if (forbidden !== undefined) return err(forbidden);
+      needs = needsOfAll(launchedBy(wanted, next.value, restart));
+      isComplete = this.#rights.knows(needs);
+      const objection = this.#rights.refusalToLaunch(needs);
       return objection === undefined ? next : err(objection);
     }, options);
+    if (isComplete) return changed;
+    await this.#rights.askAbout(needs);
+    return await this.change(change, options);
   }
 
   async kill(
@@ -72,7 +80,11 @@ export class RestrictedServices implements UsedServices {
     options: { readonly force: boolean },
   ): Promise<Result<Changed | undefined, Locked | Refusal>> {
     const deployment = this.#services.state().deployments.get(id);
-    const objection = this.#objection([...(deployment?.after.keys() ?? [])]);
+    const restored = options.force ? [] : [...(deployment?.before.values() ?? [])];
+    const needs = needsOfAll(restored);
+    await this.#rights.askAbout(needs);
+    const objection =
+      this.#objection([...(deployment?.after.keys() ?? [])]) ?? this.#rights.refusalToLaunch(needs);
     return objection === undefined ? await this.#services.cancelDeployment(id, options) : err(objection);
   }
 
@@ -81,10 +93,29 @@ export class RestrictedServices implements UsedServices {
   }
 
   #objection(ids: readonly PathId[]): Refusal | undefined {
-    const { mayChange } = this.#rights;
-    const id = mayChange === undefined ? undefined : ids.find((each) => !mayChange(each));
-    return id === undefined ? undefined : refusal(403, `Not allowed here (change_services ${id})`);
+    const id = ids.find((each) => !this.#rights.mayChange(each));
+    return id === undefined ? undefined : this.#rights.refusalToChange(id);
   }
+}
+
+/** The definitions of which the change starts new instances. Scaling down starts none. */
+function launchedBy(
+  wanted: Wanted,
+  next: Wanted,
+  restart: readonly PathId[],
+): readonly (RunSpec | undefined)[] {
+  const launched = differing(wanted.specs, next.specs).filter((id) => {
+    const [old, spec] = [wanted.specs.get(id), next.specs.get(id)];
+    return (
+      old === undefined || spec === undefined || countOf(spec) > countOf(old) || !isSameConfig(old, spec)
+    );
+  });
+  return [...launched, ...restart].map((id) => next.specs.get(id));
+}
+
+function needsOfAll(specs: readonly (RunSpec | undefined)[]): LaunchNeeds {
+  const all = specs.flatMap((spec) => (spec === undefined ? [] : [needsOfSpec(spec)]));
+  return { users: all.flatMap(({ users }) => users), secrets: all.flatMap(({ secrets }) => secrets) };
 }
 
 /** Apps, pods and groups that differ. Of groups around those only what was asked for counts. */

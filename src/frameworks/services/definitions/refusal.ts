@@ -2,7 +2,7 @@
 
 export interface Refusal {
   readonly kind: "refused";
-  readonly status: 400 | 403 | 404 | 409 | 422 | 500;
+  readonly status: 400 | 403 | 404 | 409 | 422 | 500 | 503;
   /** Goes out as it is. */
   readonly body: RefusalBody;
 }

@@ -147,7 +147,7 @@ it("lets callers do to single services what ACLs say by their paths", async () =
     const rules = { change_services: [{ isAllowed: false, paths: ["/shop/db"] }, own], view_services: [own] };
     return {
       status: 200,
-      isAllowed: false,
+      isAllowed: permission === "run_tasks",
       reason: "",
       services: rules[permission as keyof typeof rules] ?? [],
     };
@@ -166,7 +166,7 @@ it("lets callers do to single services what ACLs say by their paths", async () =
     await statusOf("PUT", "/v2/groups", { id: "/", apps: [] }),
     (await ask(port, { path: "/v2/events", headers: { Accept: "text/event-stream" } })).status,
     await statusOf("DELETE", "/v2/leader"),
-  ]).toEqual([404, 200, 201, 403, 403, 403, 403, 403]);
+  ]).toEqual([403, 200, 201, 403, 403, 403, 403, 403]);
   expect([...services.state().wanted.specs.keys()].sort()).toEqual([
     "/bank",
     "/shop/db",
@@ -176,10 +176,13 @@ it("lets callers do to single services what ACLs say by their paths", async () =
 });
 
 it("shows an empty root to callers who may see none of what runs, and lets them begin there", async () => {
-  const port = await listen(new Turn({ services: new StandIn(stateOf([app("/bank")])) }), async () => ({
-    ...{ status: 200, isAllowed: false, reason: "" },
-    services: [{ isAllowed: true, paths: ["/shop/%"] }],
-  }));
+  const port = await listen(
+    new Turn({ services: new StandIn(stateOf([app("/bank")])) }),
+    async (_, [permission]) => ({
+      ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
+      services: [{ isAllowed: true, paths: ["/shop/%"] }],
+    }),
+  );
   const groups = await ask(port, { path: "/v2/groups" });
   expect(JSON.parse(groups.text)).toMatchObject({ id: "/", apps: [], groups: [] });
   const headers = { "Content-Type": "application/json" };
@@ -189,8 +192,8 @@ it("shows an empty root to callers who may see none of what runs, and lets them 
 
 it("changes no group that a caller has no right to, beside an app that it has one to", async () => {
   const services = new StandIn(stateOf([app("/shop/web"), app("/bank")]));
-  const port = await listen(new Turn({ services }), async () => ({
-    ...{ status: 200, isAllowed: false, reason: "" },
+  const port = await listen(new Turn({ services }), async (_, [permission]) => ({
+    ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
     services: [{ isAllowed: true, paths: ["/shop/%"] }],
   }));
   const headers = { "Content-Type": "application/json" };
@@ -205,8 +208,8 @@ it("changes no group that a caller has no right to, beside an app that it has on
 
 it("lets callers have groups without apps where they have a right to what is in them", async () => {
   const services = new StandIn(stateOf([app("/shop/web")]));
-  const port = await listen(new Turn({ services }), async () => ({
-    ...{ status: 200, isAllowed: false, reason: "" },
+  const port = await listen(new Turn({ services }), async (_, [permission]) => ({
+    ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
     services: [{ isAllowed: true, paths: ["/shop/%"] }],
   }));
   const headers = { "Content-Type": "application/json" };
