@@ -2,7 +2,7 @@
 import { type Caller, callerWith } from "./callers.ts";
 import { type Credentials, callerBySecret } from "./credentials.ts";
 import type { Digest } from "./digests.ts";
-import { callerByToken, type KnownToken } from "./tokens.ts";
+import { callerByToken, isToken, type KnownToken } from "./tokens.ts";
 
 /** What others can be asked about, too. */
 export type SentProof =
@@ -45,9 +45,12 @@ export function identify(register: Register, proof: Proof): Caller | null | Prom
 
 function identifyHere(register: Register, proof: SentProof): Caller | null | Promise<Caller | null> {
   const { digest } = register;
-  if (proof.kind === "basic")
-    return callerBySecret(register.credentials(), proof.principal, proof.secret, digest);
-  const { token } = proof;
+  if (proof.kind === "basic") {
+    const caller = callerBySecret(register.credentials(), proof.principal, proof.secret, digest);
+    // A browser's sign-in dialog sends only Basic: a token is accepted as the password, with any user name.
+    if (caller !== null || !isToken(proof.secret.trim())) return caller;
+  }
+  const token = proof.kind === "basic" ? proof.secret.trim() : proof.token;
   return token.startsWith("tepui_")
     ? callerByToken(token, (id) => register.tokenCalled(id), digest)
     : register.holderOf(token);

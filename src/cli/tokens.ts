@@ -19,6 +19,10 @@ const DAY_SECONDS = 24 * HOUR_SECONDS;
 const HOURS_MAX = 1_000;
 const DAYS_MAX = 3_650;
 
+const NO_ROLE_WARNING =
+  "Warning: this token has no role, so it may do everything that no ACL denies, including managing tokens. " +
+  `Limit it with --role (${CALLER_ROLES.join(", ")}).`;
+
 interface TokenView {
   readonly id: string;
   readonly principal: string;
@@ -90,6 +94,7 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   };
   if (flags.json === true) printJson(made);
   else print(made.token);
+  if (flags.role === undefined) print(NO_ROLE_WARNING, process.stderr);
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
