@@ -7,6 +7,7 @@ import { readItems, type WantedItem } from "./service-files.ts";
 import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
 import { ignoredText, type Preview, previewLines, previewOf, situationOf } from "./service-preview.ts";
 import type { Deployed, DeploymentShown } from "./service-shapes.ts";
+import { reportRetainedVolumes, requireVolumeRetention } from "./service-volumes.ts";
 import { withSettings } from "./settings.ts";
 import { print, printJson, tell } from "./terminal.ts";
 
@@ -45,11 +46,26 @@ export async function applyItems(items: readonly WantedItem[], flags: ApplyFlags
     return;
   }
   for (const each of preview.ignored) tell(ignoredText(each).slice(2));
+  const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
+  await requireVolumeRetention(client, deleted);
   const done = preview.changes.length === 0 ? [] : await send(client, whole, flags);
+  if (items.some(({ place }) => place === "--name")) reportDropped(preview);
   for (const deployed of done) await follow(client, deployed, flags);
+  await reportRetainedVolumes(client, deleted);
   if (flags.json === true) printJson({ ...preview, deployments: done });
   else if (flags.detach === true) print(done.map(({ deploymentId }) => deploymentId));
   else print(doneLines(preview));
+}
+
+/** `run` replaces the whole definition. Values are not printed: a variable may hold a password. */
+function reportDropped({ changes }: Preview): void {
+  const isEmpty = (value: unknown) => value === undefined || (Array.isArray(value) && value.length === 0);
+  for (const { id, fields } of changes) {
+    const dropped = fields.filter(({ before, after }) => !isEmpty(before) && isEmpty(after));
+    const names = dropped.map(({ field }) => field).filter((field) => field !== "cmd" && field !== "args");
+    if (names.length === 0) continue;
+    tell(`${id} loses ${names.join(", ")}; tepui service update changes only the fields that it names`);
+  }
 }
 
 function doneLines({ changes }: Preview): readonly string[] {

@@ -13,8 +13,9 @@ import {
 import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
 import { orNothing } from "./service-progress.ts";
 import type { AppShown, Deployed, PodShown } from "./service-shapes.ts";
+import { reportRetainedVolumes, requireVolumeRetention } from "./service-volumes.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { print, printJson } from "./terminal.ts";
+import { print, printJson, tell } from "./terminal.ts";
 
 const INSTANCES_MAX = 1_000_000;
 const NAME_TEXT = "as in shop/web";
@@ -45,7 +46,7 @@ export function addOrders(parent: Command): void {
   withSettings(
     parent
       .command("rollback")
-      .description("lead back: out of a change that is under way, or to the version before")
+      .description("roll back to the last version that was fully healthy")
       .argument("<name>", NAME_TEXT)
       .action(rollback),
     [{ flags: "--to <version>", description: "that version, as tepui service show names it" }, ...settings],
@@ -53,7 +54,8 @@ export function addOrders(parent: Command): void {
   withSettings(
     parent
       .command("rm")
-      .description("end services for good; a group goes with all that is in it")
+      .description("delete services, or a group with all its services; persistent volumes are kept")
+      .option("--volumes", "also delete their persistent volumes and the data on them")
       .argument("<name...>", NAME_TEXT)
       .action(removeAll),
     settings.filter(({ flags }) => !flags.startsWith("--rollback")),
@@ -123,41 +125,59 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
     const back = await client.send<Deployed>("DELETE", `/v2/deployments/${running.id}`);
     return await finish(client, back, flags, `${id} is as it was before`);
   }
-  const { versions } = await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions`);
-  const version = flags.to ?? before(shown.app.version, versions, id);
+  const list = async (query: string) =>
+    (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
+  const version = flags.to ?? (await rollbackVersion(id, shown.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
   const deployed = await client.send<Deployed>("PUT", path, { version });
   await finish(client, deployed, flags, `${id} is as in ${version}`);
 }
 
-function before(current: string, versions: readonly string[], id: string): string {
-  const older = versions.filter((version) => version < current).sort();
-  const [last] = older.slice(-1);
+async function rollbackVersion(
+  id: string,
+  current: string,
+  list: (query: string) => Promise<readonly string[]>,
+): Promise<string> {
+  const newestOlder = (versions: readonly string[]) =>
+    versions
+      .filter((each) => each < current)
+      .sort()
+      .at(-1);
+  const healthy = newestOlder(await list("?healthy=true"));
+  if (healthy !== undefined) return healthy;
+  const last = newestOlder(await list(""));
   if (last === undefined) throw new ServicesRefused(`${id} has no older version`);
+  tell(`no older version of ${id} is recorded as healthy; using the previous one`);
   return last;
 }
 
 async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFlags): Promise<void> {
   const pod = await orNothing(client.get<PodShown>(`/v2/pods${id}`));
   if (pod === undefined) throw nobody(id);
-  const versions = await client.get<readonly string[]>(`/v2/pods${id}::versions`);
-  const version = flags.to ?? before(pod.version, versions, id);
+  const list = (query: string) => client.get<readonly string[]>(`/v2/pods${id}::versions${query}`);
+  const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
   const older = await client.get<PodShown>(`/v2/pods${id}::versions/${version}`);
   const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
   await finish(client, deployed, flags, `${id} is as in ${version}`);
 }
 
-async function removeAll(names: readonly string[], flags: FollowFlags): Promise<void> {
+async function removeAll(
+  names: readonly string[],
+  flags: FollowFlags & { readonly volumes?: boolean },
+): Promise<void> {
   const client = await servicesClient(flags);
-  for (const name of names) {
-    const id = absolutePath(name);
-    const query = `force=${flags.force === true}`;
+  const keepVolumes = flags.volumes !== true;
+  const ids = names.map((name) => absolutePath(name));
+  if (keepVolumes) await requireVolumeRetention(client, ids);
+  for (const id of ids) {
+    const query = `force=${flags.force === true}&keepVolumes=${keepVolumes}`;
     const deployed =
       (await orNothing(client.send<Deployed>("DELETE", `/v2/apps${id}?${query}`))) ??
       (await orNothing(removePod(client, id, query))) ??
       (await orNothing(client.send<Deployed>("DELETE", `/v2/groups${id}?${query}`)));
     if (deployed === undefined) throw nobody(id);
     await finish(client, deployed, flags, `${id} is gone`);
+    if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
 }
 

@@ -1,5 +1,7 @@
 // What a change would do, said before it is made: which apps and pods are new, different or deleted, and what of the files is
 // ignored.
+
+import { withSameVolumes } from "../frameworks/services/api/volume-guard.ts";
 import { isSameValue } from "../frameworks/services/core/same-value.ts";
 import { ServicePorts } from "../frameworks/services/core/service-ports.ts";
 import {
@@ -78,7 +80,9 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
   let after = wanted;
   for (const item of items) {
     const edit = editOf(item, settings);
-    const changed = edit.ok ? edit.value.change(after, new Date(0).toISOString()) : edit;
+    const changed = edit.ok
+      ? withSameVolumes(after, edit.value.change(after, new Date(0).toISOString()))
+      : edit;
     if (edit.ok)
       ignored.push(...ignoredOf(edit.value.unknown).map((each) => ({ ...each, place: item.place })));
     if (changed.ok) after = changed.value;

@@ -15,6 +15,8 @@ export type RunSpec = (
 ) & {
   /** Of a version that is remembered: from this version of the whole on nothing of that id should run. */
   readonly deletedAt?: string;
+  /** Of a stored version: all its instances were healthy and ready at one time. Older releases did not record it. */
+  readonly wasHealthy?: true;
 };
 
 /** A folder of apps, pods and further groups. What is in it says so by its id. */
@@ -65,6 +67,8 @@ export interface Instance {
   readonly goal: Goal;
   /** Milliseconds of the wall clock, as all moments here: since when it is in this condition. */
   readonly since: number;
+  /** RELAUNCH_AFTER_TIMEOUT replaced it. Its volumes are retained, but it is not started again. */
+  readonly isReplaced?: true;
   /** Absent until it has a place. */
   readonly place?: Place;
   /** By container: `_app` is the only one of an app. Empty until it has a place. */

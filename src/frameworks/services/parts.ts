@@ -36,6 +36,8 @@ export interface ChangeOptions {
   readonly force?: boolean;
   /** These start all their instances anew, though nothing in them changed. */
   readonly restart?: readonly PathId[];
+  /** Deletes the persistent volumes of the apps and pods that the change deletes. Otherwise they are retained. */
+  readonly deleteVolumes?: boolean;
 }
 
 export interface KillOptions {

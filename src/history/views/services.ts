@@ -25,6 +25,7 @@ interface Definition {
 }
 
 interface Spec {
+  readonly wasHealthy?: true;
   readonly kind: "app" | "pod";
   readonly definition: Definition;
 }
@@ -219,10 +220,11 @@ function deploymentRow({ id, steps, step, startedAt }: Deployment) {
   return { id, startedAt, step: step + 1, steps: steps.length, actions: steps[step] ?? [] };
 }
 
-function versionRow({ definition }: Spec) {
+function versionRow({ definition, wasHealthy }: Spec) {
   const { version, instances, scaling } = definition;
   return {
     version,
+    ...(wasHealthy === true ? { wasHealthy } : {}),
     runs: runsOf(definition),
     wanted: instances ?? scaling?.instances ?? 0,
     ...needsOf(definition),

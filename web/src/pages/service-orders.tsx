@@ -9,7 +9,7 @@ interface Ordered {
   readonly kind: "app" | "pod";
   readonly wanted: number;
   readonly version: string;
-  readonly versions: readonly { readonly version: string }[];
+  readonly versions: readonly { readonly version: string; readonly wasHealthy?: true }[];
   readonly deployments: readonly { readonly id: string }[];
 }
 
@@ -19,7 +19,8 @@ export function ServiceOrders({ service }: { readonly service: Ordered }) {
   const { id, kind, version, versions, deployments } = service;
   const name = id.slice(1);
   const [running] = deployments;
-  const before = versions.find((each) => each.version < version);
+  const older = versions.filter((each) => each.version < version);
+  const before = older.find(({ wasHealthy }) => wasHealthy) ?? older[0];
   const restart = async (): Promise<string> => {
     await pass(`services/v2/apps${id}/restart`, "POST");
     return `${name} is restarted step by step.`;
@@ -43,7 +44,7 @@ export function ServiceOrders({ service }: { readonly service: Ordered }) {
         isPossible={running !== undefined}
         run={leadBack}
       >
-        <p>The change that is under way ends, and what ran before it runs again.</p>
+        <p>The change that is under way ends, and the last healthy version runs again.</p>
       </Action>
       {before !== undefined && (
         <UseVersion

@@ -16,7 +16,7 @@ export interface Target {
 }
 
 /** Single services, which callers may have rights to one by one. */
-const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks)(\/|$)/;
+const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes)(\/|$)/;
 
 const UNKNOWN = message(500, "URI not found");
 

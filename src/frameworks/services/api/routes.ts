@@ -39,6 +39,7 @@ import {
 } from "./handlers/system.ts";
 import { killTaskOfApp, killTasks, killTasksOfApp, listTasks, tasksOfApp } from "./handlers/tasks.ts";
 import { appVersion, appVersions, podVersion, podVersions } from "./handlers/versions.ts";
+import { deleteVolumes, listVolumes } from "./handlers/volumes.ts";
 import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -133,5 +134,7 @@ export const ROUTES: readonly Route[] = [
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
   { method: "GET", path: "/v2/tasks", permission: "see", handle: listTasks },
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },
+  { method: "GET", path: "/v2/volumes", permission: "see", handle: listVolumes },
+  { method: "DELETE", path: "/v2/volumes/{id+}", permission: "change", handle: deleteVolumes },
   ...JOB_ROUTES,
 ];

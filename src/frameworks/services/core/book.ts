@@ -64,6 +64,11 @@ export class Book {
     this.versions.set(id, versions);
   }
 
+  /** Keeps the version's position. */
+  replaceVersion(id: PathId, version: string, spec: RunSpec): void {
+    this.versions.set(id, new Map(this.versions.get(id)).set(version, spec));
+  }
+
   deleteVersion(id: PathId, version: string): void {
     const versions = new Map(this.versions.get(id));
     versions.delete(version);

@@ -5,13 +5,14 @@ import { keysOfChanges } from "../definitions/changed-map.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { Group, Instance, RunSpec, Wanted } from "../model.ts";
 import type { Changed, ChangeOptions, Killed, KillOptions, Locked } from "../parts.ts";
-import { type Core, keep, newVersion, tell } from "./core.ts";
+import { type Core, instancesOf, keep, newVersion, tell } from "./core.ts";
 import { beginDeployment, dropDeployment, unfinishedOf } from "./deployments.ts";
-import { endInstance } from "./instances.ts";
+import { rollbackTarget } from "./healthy-versions.ts";
+import { endInstance, hasVolumes, retireInstance } from "./instances.ts";
 import { ancestorsOf, isInside, planSteps, type Unfinished } from "./plan.ts";
 import { isSameValue } from "./same-value.ts";
 import { ServicePorts } from "./service-ports.ts";
-import { configOf, countOf, isResident, isSameConfig, versionOf, withCount } from "./spec.ts";
+import { configOf, countOf, isSameConfig, versionOf, withCount } from "./spec.ts";
 import { forgetDeleted, keepDeletion, keepVersion, versioned } from "./versions.ts";
 
 type Specs = Map<PathId, RunSpec | undefined>;
@@ -50,7 +51,16 @@ export function changeWanted(
     }
     usePorts(core, old, specs.get(id));
   }
-  return ok(deploy(core, version, specs, asked.groups, CANCELLED));
+  const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
+  const changed = deploy(core, version, specs, asked.groups, CANCELLED);
+  if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
+  return ok(changed);
+}
+
+function deleteVolumes(core: Core, specId: PathId): void {
+  for (const instance of instancesOf(core, specId)) {
+    if (hasVolumes(instance)) endInstance(core, instance, "Decommissioned");
+  }
 }
 
 /** Ends instances; with `scale` there are so many fewer afterwards. */
@@ -67,14 +77,13 @@ export function killInstances(
   if (!scaled.ok) return scaled;
   for (const instance of instances) {
     if (options.wipe === true) endInstance(core, instance, "Decommissioned");
-    else if (isScaled)
-      endInstance(core, instance, isOnVolumes(core, instance) ? "Stopped" : "Decommissioned");
+    else if (isScaled) retireInstance(core, instance);
     else endInstance(core, instance, instance.goal);
   }
   return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
 }
 
-/** Back to what was there before it; with `force` all stays as it is now. Undefined: there is none. */
+/** Rolls back to the last healthy versions; with `force` all stays as it is now. Undefined: there is none. */
 export function cancelDeployment(
   core: Core,
   id: string,
@@ -87,8 +96,12 @@ export function cancelDeployment(
     dropDeployment(core, deployment, reason);
     return { version: deployment.version, wanted: wantedOf(core) };
   }
-  for (const [specId, old] of deployment.before) usePorts(core, deployment.after.get(specId), old);
-  return deploy(core, newVersion(core), new Map(deployment.before), wantedOf(core).groups, reason);
+  const targets: Specs = new Map();
+  for (const [specId, old] of deployment.before) {
+    targets.set(specId, old && rollbackTarget(core, old));
+    usePorts(core, deployment.after.get(specId), targets.get(specId));
+  }
+  return deploy(core, newVersion(core), targets, wantedOf(core).groups, reason);
 }
 
 /** Replaces the deployments that work on these, and takes over what they have not done. @param specs with their versions */
@@ -214,11 +227,6 @@ function usePorts(core: Core, old: RunSpec | undefined, next: RunSpec | undefine
 
 function deploymentsOf(core: Core, ids: readonly PathId[]): readonly string[] {
   return [...new Set(ids.flatMap((id) => core.deploymentOf.get(id) ?? []))];
-}
-
-function isOnVolumes(core: Core, { specId }: Instance): boolean {
-  const spec = core.book.specs.get(specId);
-  return spec !== undefined && isResident(spec);
 }
 
 function withFewer(wanted: Wanted, instances: readonly Instance[]): Wanted {

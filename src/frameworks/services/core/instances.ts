@@ -99,6 +99,7 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
   const spec = specOf(core, instance);
   if (spec !== undefined && hasVolumes(instance)) {
     core.litter.set(instance.id, { role: roleOf(spec), untilMs: core.nowMs + LITTER_MS_MAX });
+    wantOffers(core, spec);
   }
   keep(core, { kind: "instance", id: instance.id, value: undefined });
   core.untended.add(instance.specId);
@@ -120,6 +121,11 @@ export function endInstance(core: Core, instance: Instance, goal: Goal, version?
     putInstance(core, { ...next, condition: "Killing", since: core.nowMs });
     if (instance.condition !== "Killing") killTasks(core, next);
   }
+}
+
+/** Ends an instance that is no longer needed, and retains its volumes. Only an explicit request decommissions one that has any. */
+export function retireInstance(core: Core, instance: Instance): void {
+  endInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned");
 }
 
 /** Sends a kill for each task that may run, and remembers when. */

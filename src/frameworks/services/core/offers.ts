@@ -3,14 +3,15 @@
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import type { OfferRest, Placement } from "../parts.ts";
+import { fieldsWith } from "../placement/constraints.ts";
 import { release } from "../placement/release.ts";
 import { act, addTo, type Core, endPart, instancesOf, type Left, leftBy, specOf } from "./core.ts";
 import { isDelayed } from "./demand.ts";
 import { hasVolumes, isAtRest, newInstance, putInstance, updateAgentAddress } from "./instances.ts";
-import { isAgentLeaving } from "./leaving.ts";
+import { isAgentLeaving, isLeaving } from "./leaving.ts";
 import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "./limits.ts";
 import { configOf, hasConstraints, isResident, roleOf } from "./spec.ts";
-import { isMissingOn } from "./tend.ts";
+import { vacanciesOf } from "./tend.ts";
 
 /** An offer that is being used up. */
 interface Open {
@@ -66,9 +67,9 @@ function answer(core: Core, open: readonly Open[]): void {
   for (const { rest, operations, launched } of open) {
     const { id, allocation_info, unavailability } = rest.offer;
     core.demand.isRefused.add(allocation_info?.role ?? "*");
-    const isLeaving = core.waiting.size > 0 && unavailability !== undefined;
+    const isUnavailable = core.waiting.size > 0 && unavailability !== undefined;
     if (operations.length === 0) {
-      addTo(unused, isLeaving ? REFUSE_LEAVING_SECONDS : refuseSeconds, id.value);
+      addTo(unused, isUnavailable ? REFUSE_LEAVING_SECONDS : refuseSeconds, id.value);
       continue;
     }
     for (const { entries, actions } of launched) {
@@ -147,16 +148,22 @@ function placeOnVolumes(core: Core, instance: Instance, neighbours: Instance[], 
 }
 
 function placeEverywhere(core: Core, spec: RunSpec, open: readonly Open[]): void {
+  const isVacant = vacanciesOf(core, spec);
+  let neighbours: Instance[] | undefined;
   for (const offer of open) {
-    if (!isMissingOn(core, spec, offer.rest.offer.agent_id.value)) continue;
-    tryPlace(core, newInstance(core, spec), neighboursOf(core, spec), offer);
+    if (!isVacant(offer.rest.offer.agent_id.value)) continue;
+    neighbours ??= neighboursOf(core, spec);
+    tryPlace(core, newInstance(core, spec), neighbours, offer);
   }
 }
 
 /** Where others are that stay: constraints look at it; without any nobody does. */
 function neighboursOf(core: Core, spec: RunSpec): Instance[] {
   if (!hasConstraints(spec)) return [];
+  // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
+  const countsLeaving = isResident(spec) || fieldsWith(spec, ["UNIQUE", "MAX_PER", "CLUSTER"]).length > 0;
   return instancesOf(core, spec.definition.id).filter((instance) => {
+    if (!countsLeaving && isLeaving(core, instance)) return false;
     const own = specOf(core, instance);
     const isThere = !isAtRest(instance) || hasVolumes(instance);
     const isLost = instance.condition === "UnreachableInactive";

@@ -7,18 +7,12 @@ import { endOldDelay } from "./backoff.ts";
 import { type Core, instancesOf, tell } from "./core.ts";
 import { wantOffers } from "./demand.ts";
 import { type Aim, aimOf, isAwaited, reached } from "./deployments.ts";
-import { bornAt, createInstance, endInstance, isAtRest, isReady } from "./instances.ts";
+import { markHealthy, wasHealthy } from "./healthy-versions.ts";
+import { createInstance, endInstance, hasVolumes, isAtRest, isReady, retireInstance } from "./instances.ts";
+import { inKillOrder } from "./kill-order.ts";
 import { isLeaving } from "./leaving.ts";
 import { provenOf } from "./proof.ts";
-import {
-  configOf,
-  countOf,
-  isOldestFirst,
-  isOnEveryAgent,
-  isResident,
-  upgradeOf,
-  versionOf,
-} from "./spec.ts";
+import { configOf, countOf, isOnEveryAgent, isResident, upgradeOf, versionOf } from "./spec.ts";
 import { watch } from "./watch.ts";
 
 export function tendAll(core: Core): void {
@@ -37,10 +31,11 @@ function tend(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, watch(core, instance));
   const { spec } = aim;
   noteEverywhere(core, specId, spec);
-  if (spec === undefined || countOf(spec) === 0) endAll(core, specId, spec);
+  if (spec === undefined || countOf(spec) === 0) endAll(core, specId);
   else if (isOnEveryAgent(spec)) tendEverywhere(core, spec, aim.isReplacing);
   else if (aim.isReplacing) replace(core, spec);
   else scale(core, spec);
+  if (spec !== undefined) recordHealth(core, spec);
   core.wakes.add(wakeAt, specId);
   if (isAwaited(core, specId) && isAsAimed(core, specId, aim)) {
     if (spec === undefined) tell(core, "app_terminated_event", { appId: specId });
@@ -56,14 +51,16 @@ function noteEverywhere(core: Core, specId: PathId, spec: RunSpec | undefined): 
   }
 }
 
-/** Data of an app that is still there, with no instances, waits for it. */
-function endAll(core: Core, specId: PathId, spec: RunSpec | undefined): void {
-  const goal = spec !== undefined && isResident(spec) ? "Stopped" : "Decommissioned";
-  for (const instance of instancesOf(core, specId)) {
-    if (instance.goal === "Running" || (goal === "Decommissioned" && instance.goal === "Stopped")) {
-      endInstance(core, instance, goal);
-    }
-  }
+function endAll(core: Core, specId: PathId): void {
+  for (const instance of instancesOf(core, specId))
+    if (instance.goal === "Running") retireInstance(core, instance);
+}
+
+function recordHealth(core: Core, spec: RunSpec): void {
+  const count = countOf(spec);
+  if (count === 0 || (core.ready.get(spec.definition.id) ?? 0) < count || wasHealthy(core, spec)) return;
+  const current = partsOf(core, spec).live.filter((each) => isCurrent(core, spec, each));
+  if (provenOf(core, spec, current).length >= Math.max(count, current.length)) markHealthy(core, spec);
 }
 
 function scale(core: Core, spec: RunSpec): void {
@@ -104,7 +101,7 @@ function exchange(
   const count = countOf(spec);
   endSurplus(core, spec, current, current.length - count);
   const working = old.filter((each) => isReady(core, each)).length + provenOf(core, spec, current).length;
-  const ended = endOld(core, spec, old, working - healthyMin);
+  const ended = endOld(core, spec, inKillOrder(core, spec, old, current), working - healthyMin);
   const left = isResident(spec) ? old.length : 0;
   const room = max - (live.length + ending.length - ended);
   add(core, spec, stopped, Math.min(count - current.length - left, room));
@@ -128,21 +125,22 @@ function boundsOf(spec: RunSpec, count: number): Bounds {
 }
 
 /**
+ * @param old in kill order
  * @param spare how many that work may end now
  * @returns how many have gone at once, because they had no task
  */
 function endOld(core: Core, spec: RunSpec, old: readonly Instance[], spare: number): number {
   let left = spare;
   let gone = 0;
-  for (const instance of inKillOrder(core, spec, old)) {
+  for (const instance of old) {
     if (instance.condition === "Killing" && !isResident(spec)) {
-      endInstance(core, instance, "Decommissioned");
+      retireInstance(core, instance);
       continue;
     }
     if (isReady(core, instance) && left-- <= 0) continue;
     if (isResident(spec)) endInstance(core, instance, "Running", versionOf(spec));
     else {
-      endInstance(core, instance, "Decommissioned");
+      retireInstance(core, instance);
       if (!core.book.instances.has(instance.id)) gone++;
     }
   }
@@ -151,8 +149,7 @@ function endOld(core: Core, spec: RunSpec, old: readonly Instance[], spare: numb
 
 function endSurplus(core: Core, spec: RunSpec, live: readonly Instance[], surplus: number): void {
   if (surplus <= 0) return;
-  const goal = isResident(spec) ? "Stopped" : "Decommissioned";
-  for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) endInstance(core, instance, goal);
+  for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) retireInstance(core, instance);
 }
 
 /** Those that wait with their volumes come first. */
@@ -160,43 +157,63 @@ function add(core: Core, spec: RunSpec, stopped: readonly Instance[], count: num
   for (const instance of stopped.slice(0, Math.max(0, count))) {
     endInstance(core, instance, "Running", versionOf(spec));
   }
-  for (let made = stopped.length; made < count; made++) createInstance(core, spec);
-}
-
-/** What serves nobody first, then by the age that the definition says. */
-function inKillOrder(core: Core, spec: RunSpec, instances: readonly Instance[]): readonly Instance[] {
-  const sign = isOldestFirst(spec) ? 1 : -1;
-  const use = (each: Instance): number => (isAtRest(each) ? 0 : isReady(core, each) ? 2 : 1);
-  const keys = instances.map((each) => ({ each, use: use(each), age: sign * bornAt(each) }));
-  return keys.sort((a, b) => a.use - b.use || a.age - b.age).map(({ each }) => each);
+  // An instance that is still stopping returns to its volumes afterwards: a new one would start with empty volumes.
+  const stopping = isResident(spec)
+    ? partsOf(core, spec).ending.filter(({ goal }) => goal === "Stopped")
+    : [];
+  for (let made = stopped.length + stopping.length; made < count; made++) createInstance(core, spec);
 }
 
 /** Where one runs on every agent, offers make them: here too many end, and old ones when a new one beside them works. */
 function tendEverywhere(core: Core, spec: RunSpec, isReplacing: boolean): void {
-  const { live } = partsOf(core, spec);
+  const { live, stopped } = partsOf(core, spec);
+  const occupied = new Set(live.map(({ place }) => place?.agentId));
+  const returning = stopped.filter(({ place }) => !occupied.has(place?.agentId));
+  add(core, spec, returning, returning.length);
   const [current, old] = split(live, (each) => !isReplacing || isCurrent(core, spec, each));
   const served = new Set<string | undefined>();
   const proven = new Set(provenOf(core, spec, current));
   for (const instance of inKillOrder(core, spec, current).toReversed()) {
-    if (served.has(instance.place?.agentId)) endInstance(core, instance, "Decommissioned");
+    if (served.has(instance.place?.agentId)) retireInstance(core, instance);
     else if (!isReplacing || proven.has(instance)) served.add(instance.place?.agentId);
   }
   const [replaced, others] = split(old, ({ place }) => served.has(place?.agentId));
-  for (const instance of replaced) endInstance(core, instance, "Decommissioned");
-  const agents = new Set(live.map(({ place }) => place?.agentId));
-  const { healthyMin } = boundsOf(spec, agents.size);
+  for (const instance of replaced) retireInstance(core, instance);
+  const { healthyMin } = boundsOf(spec, occupied.size);
   const working = others.filter((each) => isReady(core, each)).length + proven.size;
-  endOld(core, spec, others, working - healthyMin);
+  endOld(core, spec, inKillOrder(core, spec, others), working - healthyMin);
 }
 
-/** Whether one may start there, where one runs on every agent. */
-export function isMissingOn(core: Core, spec: RunSpec, agentId: string): boolean {
+/**
+ * For one batch of offers to a service that runs on every agent: whether an instance may start on an agent. A call looks at that
+ * agent's instances only; the whole service is counted once, and only if an update or a volume requires it.
+ */
+export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boolean {
+  const { id } = spec.definition;
+  const size = (): number => core.book.instancesOf.get(id)?.size ?? 0;
+  let sizeMax: number | undefined;
+  // An instance that waits for its volumes has no task, so `onAgent` does not list it.
+  const withVolumes = new Set(
+    (isResident(spec) ? instancesOf(core, id) : []).filter(hasVolumes).map(({ place }) => place?.agentId),
+  );
+  return (agentId) => {
+    if (withVolumes.has(agentId)) return false;
+    const onAgent = [...(core.onAgent.get(agentId) ?? [])].flatMap(
+      (each) => core.book.instances.get(each) ?? [],
+    );
+    const here = onAgent.filter((each) => each.specId === id && each.condition !== "UnreachableInactive");
+    if (here.length === 0) return true;
+    if (here.some((each) => each.goal === "Running" && isCurrent(core, spec, each))) return false;
+    sizeMax ??= size() + surgeOf(core, spec);
+    return size() < sizeMax;
+  };
+}
+
+/** How many more instances `upgradeStrategy` allows now. */
+function surgeOf(core: Core, spec: RunSpec): number {
   const { live, ending } = partsOf(core, spec);
-  const here = live.filter(({ place }) => place?.agentId === agentId);
-  if (here.some((each) => isCurrent(core, spec, each))) return false;
-  if (here.length === 0 && !ending.some(({ place }) => place?.agentId === agentId)) return true;
   const agents = new Set(live.map(({ place }) => place?.agentId));
-  return live.length + ending.length < boundsOf(spec, agents.size).max;
+  return boundsOf(spec, agents.size).max - live.length - ending.length;
 }
 
 interface Parts {
@@ -211,7 +228,7 @@ interface Parts {
 function partsOf(core: Core, spec: RunSpec): Parts {
   const [live, stopped, ending]: [Instance[], Instance[], Instance[]] = [[], [], []];
   for (const instance of instancesOf(core, spec.definition.id)) {
-    if (instance.condition === "UnreachableInactive") continue;
+    if (instance.condition === "UnreachableInactive" || instance.isReplaced === true) continue;
     if (instance.goal === "Running") live.push(instance);
     else if (instance.goal === "Stopped" && isAtRest(instance)) stopped.push(instance);
     else ending.push(instance);
@@ -225,7 +242,7 @@ function isCurrent(core: Core, spec: RunSpec, { specId, specVersion }: Instance)
 }
 
 function isAsAimed(core: Core, specId: PathId, { spec, isReplacing }: Aim): boolean {
-  if (spec === undefined) return !core.book.instancesOf.has(specId);
+  if (spec === undefined) return instancesOf(core, specId).every(isRetained);
   const { live, ending } = partsOf(core, spec);
   const count = countOf(spec);
   if (ending.length > 0 || live.length < count) return false;
@@ -234,6 +251,12 @@ function isAsAimed(core: Core, specId: PathId, { spec, isReplacing }: Aim): bool
   // Where agents will be taken out, others may wait for a place until then: nobody waits for those.
   const leaving = live.filter((each) => mustMove(core, spec, each)).length;
   return live.length <= count + leaving && live.filter((each) => isReady(core, each)).length >= count;
+}
+
+/** Only its volumes remain. An unreachable agent must not block the deletion of a service. */
+function isRetained(instance: Instance): boolean {
+  const isUnreachable = Object.values(instance.tasks).some(({ state }) => state === "TASK_UNREACHABLE");
+  return instance.goal === "Stopped" && (isAtRest(instance) || isUnreachable);
 }
 
 function split<Item>(items: readonly Item[], isFirst: (item: Item) => boolean): [Item[], Item[]] {

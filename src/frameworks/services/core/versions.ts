@@ -25,7 +25,7 @@ export function keepVersion(core: Core, id: PathId, spec: RunSpec): void {
   const known = core.book.versions.get(id)?.get(version);
   if (known === spec && known.deletedAt === undefined) return;
   // What was deleted may be wanted again, as it was.
-  const { deletedAt: _, ...value } = spec;
+  const { deletedAt: _, ...value } = known ?? spec;
   core.book.putVersion(id, version, value);
   keep(core, { kind: "spec", id, version, value });
   if ((core.book.versions.get(id)?.size ?? 0) > VERSIONS_MAX) forgetOldest(core, id);
@@ -36,7 +36,7 @@ export function keepDeletion(core: Core, id: PathId, deletedAt: string): void {
   const spec = core.book.specs.get(id);
   if (spec === undefined) return;
   const version = versionOf(spec);
-  const value = { ...spec, deletedAt };
+  const value = { ...(core.book.versions.get(id)?.get(version) ?? spec), deletedAt };
   core.book.putVersion(id, version, value);
   keep(core, { kind: "spec", id, version, value });
 }
@@ -60,6 +60,8 @@ function forgetOldest(core: Core, id: PathId): void {
   for (const spec of [core.book.specs.get(id), deployment?.before.get(id), deployment?.after.get(id)]) {
     if (spec !== undefined) used.add(versionOf(spec));
   }
+  const lastHealthy = [...(core.book.versions.get(id)?.values() ?? [])].findLast((each) => each.wasHealthy);
+  if (lastHealthy !== undefined) used.add(versionOf(lastHealthy));
   const oldest = [...(core.book.versions.get(id)?.keys() ?? [])].slice(0, -1).find((each) => !used.has(each));
   if (oldest !== undefined) forget(core, id, oldest);
 }

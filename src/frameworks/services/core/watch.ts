@@ -4,7 +4,7 @@ import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Instance } from "../model.ts";
 import type { AskedTask } from "./actions.ts";
 import { type Core, specOf } from "./core.ts";
-import { graceMsOf, killTasks, putInstance, removeInstance } from "./instances.ts";
+import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
 import { KILL_RETRY_MS, LAUNCH_SILENCE_MS_MAX } from "./limits.ts";
 import { givingUpOf } from "./spec.ts";
 
@@ -56,7 +56,7 @@ function killAgain(core: Core, instance: Instance): number {
 function giveUp(core: Core, instance: Instance): number {
   const spec = specOf(core, instance);
   const strategy = spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : givingUpOf(spec);
-  if (strategy === undefined) return NEVER;
+  if (strategy === undefined || hasVolumes(instance)) return NEVER;
   const { inactiveAfterMs, expungeAfterMs } = strategy;
   const isInactive = instance.condition === "UnreachableInactive";
   const lostAt = isInactive ? instance.since - inactiveAfterMs : instance.since;
@@ -80,6 +80,6 @@ function leaveVolumes(core: Core, instance: Instance): number {
   if (residency?.taskLostBehavior !== "RELAUNCH_AFTER_TIMEOUT") return NEVER;
   const at = since + residency.relaunchEscalationTimeoutSeconds * 1_000;
   if (core.nowMs < at) return at;
-  removeInstance(core, instance, "Gone");
+  putInstance(core, { ...instance, goal: "Stopped", isReplaced: true });
   return NEVER;
 }

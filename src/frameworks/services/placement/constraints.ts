@@ -61,6 +61,13 @@ export function asksForRegions(spec: RunSpec): boolean {
   return constraintsOf(spec).some((constraint) => partsOf(constraint)[0] === "@region");
 }
 
+/** The fields of the constraints that have one of these operators. */
+export function fieldsWith(spec: RunSpec, operators: readonly string[]): readonly string[] {
+  return constraintsOf(spec)
+    .map(partsOf)
+    .flatMap(([field = "", operator = ""]) => (operators.includes(operator) ? field : []));
+}
+
 function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {
   const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
   return constraints ?? [];

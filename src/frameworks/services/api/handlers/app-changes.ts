@@ -12,7 +12,7 @@ import { type ApiContext, publish } from "../context.ts";
 import { pastOf } from "../past.ts";
 import { deployed, deploymentHeader, deploymentIdOf, json, message, type Reply, refused } from "../reply.ts";
 import { type ApiRequest, bodyOf, flag, idIn, locationOf } from "../request.ts";
-import { appOf, change } from "./changing.ts";
+import { appOf, change, deleteOptions } from "./changing.ts";
 
 const NOTHING_RUNS = { tasksStaged: 0, tasksRunning: 0, tasksHealthy: 0, tasksUnhealthy: 0 };
 
@@ -76,7 +76,7 @@ export async function restartApp(context: ApiContext, request: ApiRequest): Prom
 /** Ends the deployments that are in the way, unless it shall not. */
 export async function deleteApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const edit = ok(remove("app", idIn(request)));
-  return await change(context, edit, { force: flag(request, "force", true) }, (kept) => deployed(kept));
+  return await change(context, edit, deleteOptions(request, true), (kept) => deployed(kept));
 }
 
 function tellOf(context: ApiContext, { clientIp, path }: ApiRequest, appDefinition: object): void {

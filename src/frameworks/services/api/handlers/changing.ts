@@ -7,6 +7,8 @@ import type { Changed, ChangeOptions } from "../../parts.ts";
 import type { ApiContext } from "../context.ts";
 import { ofGoodSize } from "../definition-sizes.ts";
 import { type Reply, refused } from "../reply.ts";
+import { type ApiRequest, flag } from "../request.ts";
+import { withSameVolumes } from "../volume-guard.ts";
 
 export interface Kept extends Changed {
   /** The first of those that the request named. */
@@ -27,16 +29,26 @@ export async function change(
   if (!edit.ok) return refused(edit.error);
   const { ids, change: edited } = edit.value;
   const [id = "/"] = ids;
+  const state = services.state();
   let isNew = false;
   let asked: Wanted | undefined;
   const changed = await services.change((wanted, version) => {
     isNew = !wanted.specs.has(id) && !wanted.groups.has(id);
-    const next = ofGoodSize(wanted, edited(wanted, version));
+    const next = withSameVolumes(wanted, ofGoodSize(wanted, edited(wanted, version)), state);
     if (next.ok) asked = next.value;
     return next;
   }, options);
   if (!changed.ok) return refused(changed.error);
   return answer({ ...changed.value, id, isNew, asked: asked ?? changed.value.wanted });
+}
+
+/** DELETE deletes persistent volumes, as in Marathon, unless the request has `keepVolumes=true`. */
+export function deleteOptions(request: ApiRequest, isForcedByDefault = false): ChangeOptions {
+  const keepVolumes = request.query.get("keepVolumes") ?? "false";
+  return {
+    force: flag(request, "force", isForcedByDefault),
+    deleteVolumes: keepVolumes.trim().toLowerCase() === "false",
+  };
 }
 
 export function appOf({ specs }: Wanted, id: PathId): AppDefinition | undefined {

@@ -11,8 +11,9 @@ import { type ApiRequest, bodyOf, flag, idIn, locationOf } from "../request.ts";
 import { appParts } from "../shown/apps.ts";
 import { shownSteps } from "../shown/deployments.ts";
 import { type GroupView, groupParts, shownGroup } from "../shown/groups.ts";
+import { withSameVolumes } from "../volume-guard.ts";
 import { shownApps, unknownGroup, viewerOf } from "./apps.ts";
-import { change } from "./changing.ts";
+import { change, deleteOptions } from "./changing.ts";
 import { noTimestamp, versionIn } from "./versions.ts";
 
 export function showGroup(context: ApiContext, request: ApiRequest): Reply {
@@ -71,7 +72,7 @@ export async function putGroup(context: ApiContext, request: ApiRequest): Promis
 function dryRun(context: ApiContext, edit: Edit): Reply {
   const { wanted } = context.services.state();
   const version = nowText(context);
-  const next = edit.change(wanted, version);
+  const next = withSameVolumes(wanted, edit.change(wanted, version), context.services.state());
   return next.ok
     ? json({ steps: shownSteps(stepsBetween(wanted, next.value, version)) })
     : refused(next.error);
@@ -87,5 +88,5 @@ export async function patchOneGroup(context: ApiContext, request: ApiRequest): P
 
 export async function deleteGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const edit = ok(remove("group", idIn(request)));
-  return await change(context, edit, { force: flag(request, "force") }, (kept) => deployed(kept));
+  return await change(context, edit, deleteOptions(request), (kept) => deployed(kept));
 }

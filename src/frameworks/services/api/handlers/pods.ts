@@ -19,7 +19,7 @@ import { type ApiRequest, bodyOf, flag, idIn, locationOf } from "../request.ts";
 import { shownInstance } from "../shown/instances.ts";
 import { shownPodStatus } from "../shown/pods.ts";
 import { INSTANCE_ID_FAULT, isInstanceId } from "../task-ids.ts";
-import { change, type Kept, podOf } from "./changing.ts";
+import { change, deleteOptions, type Kept, podOf } from "./changing.ts";
 import { unknownTask } from "./tasks.ts";
 import { unknownPod } from "./versions.ts";
 
@@ -70,7 +70,7 @@ export async function putPod(context: ApiContext, request: ApiRequest): Promise<
 
 export async function deletePod(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const edit = ok(remove("pod", idIn(request)));
-  return await change(context, edit, { force: flag(request, "force") }, (kept) => {
+  return await change(context, edit, deleteOptions(request), (kept) => {
     tellOf(context, request, "pod_deleted_event");
     const id = deploymentIdOf(kept);
     return { status: 202, headers: { ...locationOf(request, id), ...deploymentHeader(id) } };

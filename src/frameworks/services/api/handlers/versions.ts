@@ -1,8 +1,9 @@
 // What apps and pods were before.
 import { showApp, showPod } from "../../definitions/index.ts";
+import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { json, message, nothingThere, type Reply } from "../reply.ts";
-import { type ApiRequest, idIn } from "../request.ts";
+import { type ApiRequest, flag, idIn } from "../request.ts";
 import { unknownApp } from "./apps.ts";
 import { appOf, podOf } from "./changing.ts";
 
@@ -10,7 +11,18 @@ export function appVersions({ services }: ApiContext, request: ApiRequest): Repl
   const { wanted, versions } = services.state();
   const id = idIn(request);
   if (appOf(wanted, id) === undefined) return unknownApp(id);
-  return json({ versions: [...(versions.get(id)?.keys() ?? [])].reverse() });
+  return json({ versions: versionList(versions.get(id), request) });
+}
+
+/** Newest first. `healthy=true`, which Marathon does not have, lists only versions that were fully healthy. */
+function versionList(
+  versions: ReadonlyMap<string, RunSpec> | undefined,
+  request: ApiRequest,
+): readonly string[] {
+  const isFiltered = flag(request, "healthy");
+  return [...(versions ?? [])]
+    .flatMap(([version, spec]) => (isFiltered && !spec.wasHealthy ? [] : version))
+    .reverse();
 }
 
 export function appVersion({ services }: ApiContext, request: ApiRequest): Reply {
@@ -25,9 +37,7 @@ export function appVersion({ services }: ApiContext, request: ApiRequest): Reply
 export function podVersions({ services }: ApiContext, request: ApiRequest): Reply {
   const { wanted, versions } = services.state();
   const id = idIn(request);
-  return podOf(wanted, id) === undefined
-    ? unknownPod(id)
-    : json([...(versions.get(id)?.keys() ?? [])].reverse());
+  return podOf(wanted, id) === undefined ? unknownPod(id) : json(versionList(versions.get(id), request));
 }
 
 export function podVersion({ services }: ApiContext, request: ApiRequest): Reply {

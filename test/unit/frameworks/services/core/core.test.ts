@@ -610,6 +610,39 @@ describe("one instance on every agent", () => {
   });
 });
 
+test("a cancelled deployment returns to the last healthy version, also after a failover", async () => {
+  const world = await running({ cmd: "good" });
+  await world.clock.advance(5 * SECOND);
+  world.cluster.behave = ({ command }) =>
+    command?.value === "good" ? ["TASK_RUNNING"] : ["TASK_RUNNING", "TASK_FAILED"];
+  await world.change(web({ cmd: "broken 1" }));
+  await world.clock.advance(20 * SECOND);
+  const id = idOf(await world.change(web({ cmd: "broken 2" }), { force: true }));
+  world.kill();
+  world.start();
+  await world.answered(world.services.cancelDeployment(id, { force: false }));
+  expect(definitionOf(world).cmd).toBe("good");
+});
+
+test.each(["YOUNGEST_FIRST", "OLDEST_FIRST"] as const)(
+  "scaling down keeps GROUP_BY even: %s",
+  async (killSelection) => {
+    const grouped = { constraints: [["hostname", "GROUP_BY", "2"]], killSelection };
+    const world = await running({ ...grouped, instances: 4 }, new World({ agents: 2 }));
+    // The two youngest instances are on one agent, the two oldest on the other.
+    for (const { info } of world.cluster.alive("a1")) world.cluster.change(info.task_id.value, "TASK_FAILED");
+    await world.clock.advance(20 * SECOND);
+    await world.change(web({ ...grouped, instances: 2 }));
+    await world.settle();
+    expect(
+      world
+        .tasksOf("/web")
+        .map(({ agentId }) => agentId)
+        .sort(),
+    ).toEqual(["a0", "a1"]);
+  },
+);
+
 describe("an app with data on its agents' disks", () => {
   const container = {
     type: "MESOS",
@@ -681,9 +714,45 @@ describe("an app with data on its agents' disks", () => {
     },
   );
 
-  test("leaves nothing behind when it is deleted", async () => {
-    const world = await start({});
+  const volumesOn = ({ cluster }: World) =>
+    [...cluster.agents.values()].flatMap(({ reserved }) =>
+      reserved.flatMap(({ disk }) => disk?.persistence?.id ?? []),
+    );
+
+  test.each(["reachable", "unreachable"])(
+    "gets its volume back after a deletion and a failover: agent %s",
+    async (agent) => {
+      const world = await start({});
+      const places = placesOf(world);
+      const agentId = world.tasksOf("/web")[0]?.agentId ?? "";
+      if (agent === "unreachable") world.cluster.lose(agentId);
+      await world.change({ "/web": undefined });
+      await world.settle();
+      world.kill();
+      world.start();
+      await world.change(web({ ...resident, cmd: "new" }));
+      await world.clock.advance(60 * SECOND);
+      world.cluster.bringBack(agentId);
+      await world.settle();
+      expect(placesOf(world)).toEqual(places);
+      expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(["new"]);
+    },
+  );
+
+  test("keeps its volume when its first deployment is cancelled", async () => {
+    const world = await start({ instances: 0 });
     await world.change({ "/web": undefined });
+    const id = idOf(await world.change(web({ ...resident, healthChecks: [{ protocol: "HTTP" }] })));
+    await world.clock.advance(5 * SECOND);
+    await world.answered(world.services.cancelDeployment(id, { force: false }));
+    await world.clock.advance(600 * SECOND);
+    expect(world.services.state().deployments.size).toBe(0);
+    expect(volumesOn(world)).toHaveLength(1);
+  });
+
+  test("leaves nothing behind when it is deleted with its volumes", async () => {
+    const world = await start({});
+    await world.change({ "/web": undefined }, { deleteVolumes: true });
     await world.settle();
     await world.clock.advance(5 * SECOND);
     expect([...world.cluster.agents.values()].flatMap(({ reserved }) => reserved)).toEqual([]);

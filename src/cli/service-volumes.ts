@@ -1,0 +1,86 @@
+// `tepui service volumes`, and what other commands report about the volumes of the services that they delete.
+import type { Command } from "commander";
+import type { VolumeView } from "../frameworks/services/api/handlers/volumes.ts";
+import { isResident } from "../frameworks/services/core/spec.ts";
+import { absolutePath } from "../frameworks/services/definitions/index.ts";
+import { isWithin } from "../frameworks/services/definitions/paths.ts";
+import {
+  jsonSetting,
+  type ServiceFlags,
+  type ServicesClient,
+  ServicesRefused,
+  serviceSettings,
+  servicesClient,
+} from "./service-client.ts";
+import { situationOf } from "./service-preview.ts";
+import { orNothing } from "./service-progress.ts";
+import { withSettings } from "./settings.ts";
+import { table } from "./table.ts";
+import { print, printJson, tell } from "./terminal.ts";
+
+interface VolumeList {
+  readonly volumes: readonly VolumeView[];
+}
+
+export function addVolumes(parent: Command): void {
+  const command = parent
+    .command("volumes")
+    .description("list persistent volumes, or delete the retained volumes of a service")
+    .argument("[name]", "a service or a group")
+    .option("--rm", "delete the retained volumes and their data");
+  withSettings(command, [...serviceSettings, jsonSetting]).action(run);
+}
+
+async function run(
+  name: string | undefined,
+  flags: ServiceFlags & { readonly rm?: boolean },
+  command: Command,
+): Promise<void> {
+  if (flags.rm === true && name === undefined)
+    return command.error("error: --rm needs the name of a service");
+  const client = await servicesClient(flags);
+  const id = absolutePath(name ?? "/");
+  const volumes =
+    flags.rm === true
+      ? (await client.send<VolumeList>("DELETE", `/v2/volumes${id}`)).volumes
+      : (await client.get<VolumeList>("/v2/volumes")).volumes.filter(({ service }) => covers(id, service));
+  if (flags.json === true) printJson({ volumes });
+  else if (flags.rm === true) print(volumes.map((each) => `deleted ${describe(each)}`));
+  else print(table(["SERVICE", "VOLUME", "MB", "AGENT", "STATE"], volumes.map(row)));
+}
+
+function row({ service, containerPath, size, host, state }: VolumeView): readonly string[] {
+  return [service, containerPath, String(size ?? ""), host, state];
+}
+
+function describe({ service, containerPath, host }: VolumeView): string {
+  return `volume ${containerPath} of ${service} on ${host}`;
+}
+
+function covers(id: string, service: string): boolean {
+  return service === id || isWithin(service, id);
+}
+
+/** Services of an older release delete volumes with their service. @throws ServicesRefused if that would happen to one of `ids` */
+export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
+  if (ids.length === 0 || (await orNothing(client.get("/v2/volumes"))) !== undefined) return;
+  const { wanted } = await situationOf(client);
+  for (const [id, spec] of wanted.specs) {
+    if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
+    throw new ServicesRefused(
+      `the active services process is of an older release and would delete the volumes of ${id}; ` +
+        `upgrade it, or delete the data with: tepui service rm --volumes ${id}`,
+    );
+  }
+}
+
+/** @param ids deleted services or groups */
+export async function reportRetainedVolumes(client: ServicesClient, ids: readonly string[]): Promise<void> {
+  const list = ids.length === 0 ? undefined : await orNothing(client.get<VolumeList>("/v2/volumes"));
+  for (const id of ids) {
+    const kept = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
+    for (const volume of kept) tell(`kept ${describe(volume)}`);
+    if (kept.length === 0) continue;
+    tell(`a service with the same name gets this data back; to delete it: tepui service volumes --rm ${id}`);
+  }
+}

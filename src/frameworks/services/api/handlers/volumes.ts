@@ -1,0 +1,55 @@
+// `/v2/volumes`, which Marathon does not have: lists persistent volumes, and deletes those that no instance uses.
+import { isWithin } from "../../definitions/paths.ts";
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, ServicesState } from "../../model.ts";
+import { volumesOf } from "../../placement/volumes.ts";
+import type { ApiContext } from "../context.ts";
+import { json, nothingThere, type Reply, refused } from "../reply.ts";
+import { type ApiRequest, idIn } from "../request.ts";
+import { specOf } from "../shown/specs.ts";
+
+export interface VolumeView {
+  readonly service: PathId;
+  readonly containerPath: string;
+  readonly persistenceId: string;
+  /** Megabytes. */
+  readonly size: number | undefined;
+  readonly agentId: string;
+  readonly host: string;
+  /** `retained`: its service was deleted or scaled down. */
+  readonly state: "in use" | "retained";
+}
+
+export function listVolumes({ services }: ApiContext): Reply {
+  const state = services.state();
+  return json({ volumes: [...state.instances.values()].flatMap((each) => volumeViews(state, each)) });
+}
+
+/** Deletes the retained volumes of a service, or of all services in a group. */
+export async function deleteVolumes({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
+  const state = services.state();
+  const id = idIn(request);
+  const retained = [...state.instances.values()].filter(
+    ({ goal, specId }) => goal === "Stopped" && (specId === id || isWithin(specId, id)),
+  );
+  const volumes = retained.flatMap((each) => volumeViews(state, each));
+  if (volumes.length === 0) return nothingThere(`'${id}' has no retained volumes`);
+  const ids = retained.map((each) => each.id);
+  const killed = await services.kill(ids, { wipe: true });
+  return killed.ok ? json({ volumes }) : refused(killed.error);
+}
+
+function volumeViews(state: ServicesState, instance: Instance): readonly VolumeView[] {
+  const { place, goal, specId } = instance;
+  const spec = specOf(state, instance);
+  if (place === undefined || goal === "Decommissioned") return [];
+  return place.volumes.map(({ containerPath, persistenceId }) => ({
+    service: specId,
+    containerPath,
+    persistenceId,
+    size: spec && volumesOf(spec).find((each) => each.containerPath === containerPath)?.info.size,
+    agentId: place.agentId,
+    host: place.host,
+    state: goal === "Stopped" ? "retained" : "in use",
+  }));
+}

@@ -1,0 +1,44 @@
+// Rejects a change that would lose or strand a persistent volume. Every route that changes definitions passes through here, and
+// `force` does not override it.
+import { err, type Result } from "../../../kernel/result.ts";
+import { keysOfChanges } from "../definitions/changed-map.ts";
+import { type Refusal, refusal } from "../definitions/refusal.ts";
+import { describeVolumes, hasSameVolumes } from "../definitions/volume-changes.ts";
+import type { RunSpec, ServicesState, Wanted } from "../model.ts";
+import { instancesOf, specOf } from "./shown/specs.ts";
+
+/** Marathon's messages. */
+const UNCHANGEABLE = {
+  app: "Persistent volumes can not be changed!",
+  pod: "persistent volumes cannot be updated",
+} as const;
+
+/** @param next the result of a change to `wanted` @param state with it, the retained volumes of deleted services count too */
+export function withSameVolumes(
+  wanted: Wanted,
+  next: Result<Wanted, Refusal>,
+  state?: ServicesState,
+): Result<Wanted, Refusal> {
+  if (!next.ok) return next;
+  for (const id of keysOfChanges(wanted.specs, next.value.specs)) {
+    const spec = next.value.specs.get(id);
+    const current = wanted.specs.get(id);
+    const old = current ?? (state && specOfRetainedVolumes(state, id));
+    if (spec === undefined || old === undefined || hasSameVolumes(old, spec)) continue;
+    const command = current === undefined ? `volumes --rm ${id}` : `rm --volumes ${id}`;
+    const errors = [
+      UNCHANGEABLE[spec.kind],
+      `${id} has ${describeVolumes(old)}, but the new definition has ${describeVolumes(spec)}. ` +
+        `To start over without the data: tepui service ${command}`,
+    ];
+    return err(refusal(422, "Object is not valid", [{ path: "/", errors }]));
+  }
+  return next;
+}
+
+function specOfRetainedVolumes(state: ServicesState, id: string): RunSpec | undefined {
+  const retained = instancesOf(state, id).find(
+    ({ goal, place }) => goal === "Stopped" && (place?.volumes.length ?? 0) > 0,
+  );
+  return retained && specOf(state, retained);
+}

@@ -1,0 +1,44 @@
+// The order in which instances end when a service is scaled down or updated.
+import type { Instance, RunSpec } from "../model.ts";
+import { fieldsWith } from "../placement/constraints.ts";
+import { valueAt } from "../placement/whereabouts.ts";
+import type { Core } from "./core.ts";
+import { bornAt, isAtRest, isReady } from "./instances.ts";
+import { isOldestFirst } from "./spec.ts";
+
+/**
+ * Instances that serve no traffic come first, then those in the largest GROUP_BY groups, then by `killSelection`.
+ * @param staying instances that do not end but count towards their groups
+ */
+export function inKillOrder(
+  core: Core,
+  spec: RunSpec,
+  instances: readonly Instance[],
+  staying: readonly Instance[] = [],
+): readonly Instance[] {
+  const sign = isOldestFirst(spec) ? 1 : -1;
+  const use = (each: Instance): number => (isAtRest(each) ? 0 : isReady(core, each) ? 2 : 1);
+  const keys = instances.map((each) => ({ each, use: use(each), age: sign * bornAt(each), peers: 0 }));
+  keys.sort((a, b) => a.use - b.use || a.age - b.age);
+  const fields = fieldsWith(spec, ["GROUP_BY"]);
+  if (fields.length > 0) {
+    const sizes = new Map<string, number>();
+    for (const each of staying) joinGroups(sizes, fields, each);
+    // Counted from the last survivor, `peers` is the size that an instance's groups have after it ends.
+    for (const key of keys.toReversed()) key.peers = joinGroups(sizes, fields, key.each);
+    keys.sort((a, b) => a.use - b.use || b.peers - a.peers);
+  }
+  return keys.map(({ each }) => each);
+}
+
+/** @returns the total size of the instance's groups before it joined them */
+function joinGroups(sizes: Map<string, number>, fields: readonly string[], { place }: Instance): number {
+  let peers = 0;
+  for (const field of fields) {
+    const group = `${field} ${place && valueAt(place, field)}`;
+    const size = sizes.get(group) ?? 0;
+    sizes.set(group, size + 1);
+    peers += size;
+  }
+  return peers;
+}
