@@ -81,6 +81,10 @@ test("a pod's volume cannot be altered", async () => {
     containers: [
       { name: "db", resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: "sleep 600" } } },
     ],
+    scheduling: {
+      upgrade: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+      unreachableStrategy: "disabled",
+    },
     volumes: [{ name: "disk", persistent: { size } }],
   });
   expect(await send("POST", "/v2/pods", pod(10))).toBe(201);

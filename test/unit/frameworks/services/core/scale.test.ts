@@ -1,0 +1,76 @@
+// Ten times the agents, instances or apps cost about ten times the work. Work is counted as lookups of instances.
+import { expect, test } from "vitest";
+import { changeWanted } from "../../../../../src/frameworks/services/core/change.ts";
+import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
+import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
+import { load } from "../../../../../src/frameworks/services/core/load.ts";
+import { settle, take } from "../../../../../src/frameworks/services/core/step.ts";
+import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
+import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { seededRandom } from "../../../../../src/kernel/random.ts";
+import { app, ports, scalar } from "../placement-samples.ts";
+
+const EVERY_AGENT = { labels: { TEPUI_EVERY_AGENT: "true" } };
+const GROUPED = { constraints: [["hostname", "GROUP_BY"]] };
+type Apps = (agents: number) => readonly Partial<AppDefinition>[];
+
+function offersOf(agents: number) {
+  return Array.from({ length: agents }, (_, at) => ({
+    ...{
+      id: { value: `o${at}` },
+      framework_id: { value: "f" },
+      agent_id: { value: `a${at}` },
+      hostname: `a${at}`,
+    },
+    resources: [scalar("cpus", 4), scalar("mem", 100_000), scalar("disk", 100_000), ports(31_000, 32_000)],
+  }));
+}
+
+/** Reports in one batch that launched tasks run and killed tasks have ended. */
+function reportStatuses(core: Core): void {
+  const statuses = [...core.book.instances.values()].flatMap(({ condition, tasks }) =>
+    Object.values(tasks).map(({ id }): Input => {
+      const state = condition === "Killing" ? "TASK_KILLED" : "TASK_RUNNING";
+      return { kind: "status", status: { task_id: { value: id }, state } };
+    }),
+  );
+  take(core, statuses);
+}
+
+/** Of a deployment and an update, each followed by one more offer of every agent, one at a time. */
+function lookups(agents: number, apps: Apps): number {
+  const core = newCore(seededRandom("scale"), { place: newPlacement(), secret: () => undefined });
+  load(core, []);
+  const get = core.book.instances.get.bind(core.book.instances);
+  let count = 0;
+  core.book.instances.get = (id) => {
+    count++;
+    return get(id);
+  };
+  for (const cmd of ["old", "new"]) {
+    const specs = apps(agents).map(
+      (more, at) => [`/a${at}`, app({ id: `/a${at}`, cmd, cpus: 0.1, ...more })] as const,
+    );
+    changeWanted(core, (wanted) => ({ ...wanted, specs: new Map(specs) }));
+    settle(core);
+    take(core, [{ kind: "offers", offers: offersOf(agents) }]);
+    reportStatuses(core);
+    core.nowMs += 5_000;
+    take(core, [{ kind: "time" }]);
+    reportStatuses(core);
+    for (const offer of offersOf(agents)) take(core, [{ kind: "offers", offers: [offer] }]);
+    expect(core.book.deployments.size).toBe(0);
+    expect([...core.book.instances.values()]).toHaveLength(agents);
+  }
+  return count;
+}
+
+test.each<readonly [string, Apps]>([
+  ["one instance on every agent", () => [EVERY_AGENT]],
+  ["one instance on every agent, with a constraint", () => [{ ...EVERY_AGENT, ...GROUPED }]],
+  ["many instances", (instances) => [{ instances }]],
+  ["many instances with GROUP_BY", (instances) => [{ instances, ...GROUPED }]],
+  ["many apps", (agents) => Array.from({ length: agents }, () => ({ instances: 1 }))],
+])("%s", (_, apps) => {
+  expect(lookups(500, apps) / lookups(50, apps)).toBeLessThan(11);
+});
