@@ -1,5 +1,4 @@
 // What the runtime is told of containers without a task.
-import type { CommandInfo } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { ContainerOrder } from "./container-orders.ts";
 import { DEFAULT_PATH, specOf } from "./container-spec.ts";
@@ -9,6 +8,7 @@ import { sharedNetwork } from "./networks/joined-spec.ts";
 import type { ContainerRecord } from "./records.ts";
 import type { ContainerSpec } from "./runtime.ts";
 import { wordsOf } from "./wishes/command.ts";
+import { variablesOf } from "./wishes/secrets.ts";
 import { TERMINAL_VARIABLES } from "./wishes/terminal.ts";
 
 /** What a container counts for is counted for the one around it. */
@@ -20,7 +20,7 @@ export function insideSpec(
   { containerId, spec }: ContainerRecord,
   { command, io }: ContainerOrder,
 ): ContainerSpec {
-  const own = variablesOf(command);
+  const own = variablesOf(command).variables;
   const {
     mounts: _mounts,
     volumes: _volumes,
@@ -43,10 +43,6 @@ export function insideSpec(
     inside: containerId,
     ...(io === undefined ? {} : { io }),
   };
-}
-
-function variablesOf({ environment }: CommandInfo): Readonly<Record<string, string>> {
-  return Object.fromEntries((environment?.variables ?? []).map(({ name, value }) => [name, value ?? ""]));
 }
 
 export interface BarePlacement {

@@ -112,7 +112,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   },
   redirect: { leader: isTextOrNull, reason: isTextOrNone, refused: isBooleanOrNone, twin: isBooleanOrNone },
   shutdown: { message: isText },
-  run: { framework: isFramework, task: isTask },
+  run: { framework: isFramework, task: isTask, secretError: isTextOrNone },
   drain: { order: (value) => value === null || isDrainOrder(value) },
   "run-tasks": { framework: isFramework, role: isText, tasks: isTexts },
   "run-group": {
@@ -120,6 +120,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     executor: isExecutor,
     joinsExecutor: isBooleanOrNone,
     tasks: isGroup,
+    secretError: isTextOrNone,
   },
   kill: ofTask,
   acknowledge: { ...ofTask, uuid: isBytes },

@@ -23,7 +23,7 @@ import { launchWithFiles } from "./fetcher/files-first.ts";
 import type { LaunchTasks } from "./frames.ts";
 import { gpusOf, specNow } from "./gpus.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "./limits.ts";
-import { filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
+import { failForSecret, filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord, taskKey } from "./records.ts";
 import { resizeExecutor } from "./resizing.ts";
 import { faultOfCommand } from "./runtimes/check-spec.ts";
@@ -45,6 +45,10 @@ export function runTask(core: Core, frame: RunTask): void {
   saveFramework(core, frameworkId, frame.framework);
   if (core.drain !== null) {
     dropTask(core, newTask(frameworkId, frame.task, null), "REASON_AGENT_DRAINING");
+    return;
+  }
+  if (frame.secretError !== undefined) {
+    failForSecret(core, frameworkId, frame.task, frame.secretError);
     return;
   }
   const unsupported = unsupportedBy(frame.task, core.settings.runtime);

@@ -24,6 +24,14 @@ export function refuse(
   enqueue(core, task, agentStatus(core, task, { state: "TASK_ERROR", reason, message }));
 }
 
+/** A task with a secret that the master could not resolve. It fails like a task whose image is missing, as in Mesos. */
+export function failForSecret(core: Core, frameworkId: string, info: TaskInfo, message: string): void {
+  const task = newTask(frameworkId, info, null);
+  addTask(core, task);
+  const reason = "REASON_CONTAINER_LAUNCH_FAILED";
+  enqueue(core, task, agentStatus(core, task, { state: "TASK_FAILED", reason, message }));
+}
+
 export function filesOf({ uris = [] }: CommandInfo = {}): Pick<ContainerRecord, "uris"> {
   return uris.length === 0 ? {} : { uris };
 }

@@ -12,7 +12,7 @@ import { launchWithFiles } from "./fetcher/files-first.ts";
 import { deliver, runInExecutor } from "./launching.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "./limits.ts";
 import { limitsInPod, limitsOfPod } from "./limits-of-tasks.ts";
-import { filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
+import { failForSecret, filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
 import { type ContainerRecord, isTerminal } from "./records.ts";
 import { resizeExecutor } from "./resizing.ts";
 import type { ContainerLimits } from "./runtime.ts";
@@ -29,7 +29,8 @@ interface Group {
 }
 
 /** A group that the agent has already is left alone: a new leader may say it again. */
-export function runGroup(core: Core, { framework, executor, joinsExecutor, tasks }: RunGroup): void {
+export function runGroup(core: Core, frame: RunGroup): void {
+  const { framework, executor, joinsExecutor, tasks, secretError } = frame;
   const frameworkId = framework.id?.value;
   if (frameworkId === undefined || core.agentId === null || core.leaving !== null) {
     core.tracer.warn("group refused", { frameworkId, leaving: core.leaving });
@@ -42,6 +43,8 @@ export function runGroup(core: Core, { framework, executor, joinsExecutor, tasks
   if (core.drain !== null) drop(core, group, "REASON_AGENT_DRAINING");
   else if (running?.ending || (running === undefined && joinsExecutor))
     drop(core, group, "REASON_EXECUTOR_TERMINATED");
+  else if (secretError !== undefined)
+    for (const task of group.tasks) failForSecret(core, frameworkId, task, secretError);
   else if (executor.type === "DEFAULT") runInPod(core, group, running);
   else runInCustomExecutor(core, group);
 }

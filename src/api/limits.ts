@@ -8,6 +8,8 @@ export const REQUEST_BODY_BYTES_MAX = 8 * 1024 * 1024;
  * than this is a 413. An ACCEPT has room for 9,000 small tasks. A quarter of raft's ENTRY_BYTES_MAX. Bytes.
  */
 export const COMMAND_BYTES_MAX = 2 * 1024 * 1024;
+/** The values of all secrets of one task or task group. Bytes. */
+export const LAUNCH_SECRETS_BYTES_MAX = 2 * 1024 * 1024;
 /** Commands out of a body up to this size are small enough without being measured. Bytes. */
 export const UNMEASURED_BODY_BYTES_MAX = 64 * 1024;
 /** A larger status update of an agent loses its data and labels, and its text is cut. Bytes. */

@@ -215,6 +215,8 @@ export interface RunTask {
   readonly framework: FrameworkInfo;
   /** With `command` for a command task, or with `executor` for a custom executor. */
   readonly task: TaskInfo;
+  /** The master could not resolve a secret: the task fails with this message. An older agent refuses the reference. */
+  readonly secretError?: string;
 }
 
 /** As many `run` frames at once, of one framework and role; none of the tasks names an executor. */
@@ -248,4 +250,6 @@ export interface RunGroup {
   readonly joinsExecutor?: boolean;
   /** At least one, with the role of the offers in each resource. None names its executor here. */
   readonly tasks: readonly TaskInfo[];
+  /** As in `run`, for all tasks of the group. */
+  readonly secretError?: string;
 }

@@ -1,25 +1,38 @@
-// Messages as they may be shown: the values of secrets that tasks bring with them are empty.
+// Finds the Secret messages inside other messages, and redacts their values for display.
+import type { Secret } from "./types.ts";
 
-/** Of type Secret, whose value is in it. */
+/** A Secret that carries its value. `type` is optional on the wire, so the shape decides. */
 export function isOpenSecret(message: unknown): boolean {
-  if (typeof message !== "object" || message === null) return false;
-  const value: unknown = Reflect.get(message, "value");
-  return Reflect.get(message, "type") === "VALUE" && typeof value === "object" && value !== null;
+  return fieldOf(fieldOf(message, "value"), "data") instanceof Uint8Array;
+}
+
+function isSecret(message: object): message is Secret {
+  return isOpenSecret(message) || typeof fieldOf(fieldOf(message, "reference"), "name") === "string";
+}
+
+function fieldOf(message: unknown, name: string): unknown {
+  return typeof message === "object" && message !== null ? Reflect.get(message, name) : undefined;
+}
+
+/** Replaces every Secret in a message. Parts without a replaced Secret keep their identity, as does such a message. */
+export function mapSecrets<Message>(message: Message, replace: (secret: Secret) => Secret): Message {
+  if (typeof message !== "object" || message === null || message instanceof Uint8Array) return message;
+  if (isSecret(message)) return replace(message) as Message;
+  let copy: object | undefined;
+  for (const [name, field] of Object.entries(message)) {
+    const mapped: unknown = mapSecrets(field, replace);
+    if (Object.is(mapped, field)) continue;
+    copy ??= Array.isArray(message) ? [...message] : { ...message };
+    Reflect.set(copy, name, mapped);
+  }
+  return (copy ?? message) as Message;
 }
 
 const NOTHING = { data: new Uint8Array() };
 
 /** The same message where it holds none. */
 export function withoutSecrets<Message>(message: Message): Message {
-  if (typeof message !== "object" || message === null || message instanceof Uint8Array) return message;
-  if (isOpenSecret(message)) return { ...message, value: NOTHING };
-  if (Array.isArray(message)) {
-    const shown: readonly unknown[] = message.map(withoutSecrets);
-    return shown.some((each, index) => each !== message[index]) ? (shown as Message) : message;
-  }
-  const changed = Object.entries(message).flatMap(([name, field]) => {
-    const shown: unknown = withoutSecrets(field);
-    return shown === field ? [] : [[name, shown] as const];
-  });
-  return changed.length === 0 ? message : { ...message, ...Object.fromEntries(changed) };
+  return mapSecrets(message, (secret) =>
+    secret.value === undefined ? secret : { ...secret, value: NOTHING },
+  );
 }

@@ -1,6 +1,6 @@
 // The key by which masters encrypt what frameworks keep as secrets (AES-256-GCM): a file that is the same on all of them, and
 // not in their log.
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from "node:crypto";
+import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { SecretBox } from "../api/index.ts";
 
@@ -16,6 +16,8 @@ interface Key {
   /** By which a value says what sealed it. */
   readonly number: Buffer;
   readonly bytes: Buffer;
+  /** Derives the nonces of deterministic encryption. */
+  readonly nonceKey: Buffer;
 }
 
 /**
@@ -44,13 +46,15 @@ export function newStoreKey(): string {
 /** @param texts at least one */
 export function secretBoxOf(texts: readonly string[]): SecretBox {
   const keys = texts.map(keyOf);
+  const [current] = keys as [Key];
   return {
-    seal(value, place) {
-      const [{ number, bytes }] = keys as [Key];
-      const nonce = randomBytes(NONCE_BYTES);
-      const cipher = createCipheriv(CIPHER, bytes, nonce).setAAD(Buffer.from(place));
-      const sealed = Buffer.concat([cipher.update(value, "utf8"), cipher.final()]);
-      return Buffer.concat([number, nonce, cipher.getAuthTag(), sealed]).toString("base64");
+    seal: (value, place) => encrypt(current, randomBytes(NONCE_BYTES), value, place),
+    sealDeterministically(value, place) {
+      // A synthetic nonce repeats only together with its plaintext, which is safe for GCM.
+      const digest = createHmac("sha256", current.nonceKey)
+        .update(JSON.stringify([place, value]))
+        .digest();
+      return encrypt(current, digest.subarray(0, NONCE_BYTES), value, place);
     },
     open(sealed, place) {
       const all = Buffer.from(sealed, "base64");
@@ -70,7 +74,17 @@ export function secretBoxOf(texts: readonly string[]): SecretBox {
   };
 }
 
+function encrypt({ number, bytes }: Key, nonce: Buffer, value: string, place: string): string {
+  const cipher = createCipheriv(CIPHER, bytes, nonce).setAAD(Buffer.from(place));
+  const sealed = Buffer.concat([cipher.update(value, "utf8"), cipher.final()]);
+  return Buffer.concat([number, nonce, cipher.getAuthTag(), sealed]).toString("base64");
+}
+
 function keyOf(text: string): Key {
   const hash = (what: string) => createHash("sha256").update(`tepui store ${what} ${text}`).digest();
-  return { number: hash("number").subarray(0, KEY_NUMBER_BYTES), bytes: hash("key") };
+  return {
+    number: hash("number").subarray(0, KEY_NUMBER_BYTES),
+    bytes: hash("key"),
+    nonceKey: hash("nonce"),
+  };
 }

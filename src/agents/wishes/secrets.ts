@@ -1,5 +1,4 @@
-// Secrets that a task brings with it (SE): their value stands in the task itself. Names of secrets that a store would have
-// are refused.
+// Secrets of a task, by value. The master has resolved its references; any that remain, such as in an operator's call, are refused.
 import type { CommandInfo, Image, Secret } from "../../contract/types.ts";
 
 /** @returns the value, or what cannot be done */

@@ -26,6 +26,8 @@ import {
   AGENT_SILENCE_MS_MAX,
   AGENT_UNSENT_BYTES_MAX,
 } from "../limits.ts";
+import type { SecretBox } from "../store/secrets.ts";
+import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
 import { type AgentReport, agentMessage, drainOrder, messageOfFrame } from "./messages.ts";
 import { Answers } from "./rivals.ts";
 import { RunGatherer } from "./run-gatherer.ts";
@@ -57,14 +59,16 @@ interface Session {
 
 export class AgentSessions {
   private readonly context: ApiBasics;
+  private readonly secrets: SecretBox | null;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
   /** Under ids that they have had before. */
   private readonly registering = new Map<AgentId, Session>();
 
-  constructor(context: ApiBasics) {
+  constructor(context: ApiBasics & { readonly secrets?: SecretBox | null }) {
     this.context = context;
+    this.secrets = context.secrets ?? null;
   }
 
   /** Takes a connection that is open or about to be. @param holder the name on the certificate with which it came */
@@ -99,8 +103,17 @@ export class AgentSessions {
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     const session = this.byAgent.get(agentId);
     if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
-    if (message.kind === "run" && session.runs !== null) session.runs.add(message);
-    else this.sendTo(session, agentMessage(message));
+    if (message.kind === "run" && session.runs !== null && !mayHoldSecrets(message))
+      session.runs.add(message);
+    else this.sendTo(session, this.frameOf(message));
+  }
+
+  private frameOf(message: AgentMessage): ToAgent {
+    const frame = agentMessage(message);
+    if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
+    const { frameworkId, framework } = message;
+    const state = this.context.master.state();
+    return withResolvedSecrets(frame, { frameworkId, framework, state, box: this.secrets });
   }
 
   deliverToConnection(connectionId: string, message: ConnectionMessage): void {

@@ -20,6 +20,8 @@ import { EventStream } from "../http/event-stream.ts";
 import { formatOfAnswer } from "../http/formats.ts";
 import { badRequest, empty, notAcceptable, type Reply, send, text } from "../http/reply.ts";
 import { COMMAND_BYTES_MAX, UNMEASURED_BODY_BYTES_MAX } from "../limits.ts";
+import { deniesSecrets } from "../task-secrets/permitted.ts";
+import { withSealedSecrets } from "../task-secrets/seal.ts";
 import { commandOf, type EncodedTasks } from "./commands.ts";
 import { type Denies, permittedAccept } from "./permitted.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
@@ -117,17 +119,26 @@ export class SchedulerEndpoint {
       if (update.ok) this.submit(exchange, update.value, bodyBytes, UPDATED);
       else this.reply(exchange, badRequest(update.error));
     } else {
-      const command = commandOf(call, frameworkId, state, tasks);
+      const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
+      const hasSecrets = sealed !== call;
+      const command = commandOf(sealed, frameworkId, state, tasks);
+      // Encryption makes a call larger than its body was.
+      const bytes = hasSecrets ? Number.POSITIVE_INFINITY : bodyBytes;
       if (command === null) this.reply(exchange, ACCEPTED);
-      else this.submit(exchange, this.permitted(exchange, call, command), bodyBytes, ACCEPTED);
+      else this.submit(exchange, this.permitted(exchange, sealed, command, hasSecrets), bytes, ACCEPTED);
     }
   }
 
-  private permitted({ caller }: Exchange, { accept }: SchedulerCall, command: Command): Command {
+  private permitted(
+    { caller }: Exchange,
+    { accept }: SchedulerCall,
+    command: Command,
+    hasSecrets: boolean,
+  ): Command {
     const { gate, master } = this.context;
     const { needs } = SCHEDULER_CALLS.ACCEPT;
-    if (command.kind !== "accept" || needs.every((permission) => gate.seesAll(caller, permission)))
-      return command;
+    if (command.kind !== "accept") return command;
+    if (!hasSecrets && needs.every((permission) => gate.seesAll(caller, permission))) return command;
     const state = master.state();
     const framework = state.frameworks.get(command.frameworkId);
     if (framework === undefined) return command;
@@ -135,7 +146,12 @@ export class SchedulerEndpoint {
       const refusal = gate.refusal(caller, asked);
       return refusal === null ? null : String(refusal.body);
     };
-    return permittedAccept(command, accept?.operations ?? [], framework.spec, state, denies);
+    const { spec } = framework;
+    return permittedAccept(command, accept?.operations ?? [], spec, state, {
+      needs: denies,
+      secrets: (launched) =>
+        hasSecrets ? deniesSecrets(launched, { caller, framework: spec, state }, denies) : null,
+    });
   }
 
   private submit(exchange: Exchange, command: Command, bodyBytes: number, done: Reply): void {

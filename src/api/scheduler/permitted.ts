@@ -8,13 +8,19 @@ import { CALL_NEEDS } from "../operator/needs.ts";
 /** Why not; null if all of it is allowed. */
 export type Denies = (needs: readonly Need[]) => string | null;
 
+export interface Denials {
+  readonly needs: Denies;
+  /** Why the secrets that these messages refer to may not be used; null if they may. */
+  readonly secrets: (launched: readonly unknown[]) => string | null;
+}
+
 /** @param wire the operations of the call that the command was made of */
 export function permittedAccept(
   accept: Accept,
   wire: readonly OfferOperation[],
   framework: FrameworkSpec,
   state: ClusterState,
-  denies: Denies,
+  denies: Denials,
 ): Accept {
   // Those that the command has passed over.
   const asked = wire.filter(
@@ -33,10 +39,10 @@ function permitted(
   from: OfferOperation,
   framework: FrameworkSpec,
   state: ClusterState,
-  denies: Denies,
+  denies: Denials,
 ): Operation {
   const deniesTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
-    denies([runsAs(task, executor, framework)]);
+    denies.needs([runsAs(task, executor, framework)]) ?? denies.secrets([task, executor]);
   switch (operation.kind) {
     case "launch": {
       const infos = from.launch?.task_infos ?? [];
@@ -58,7 +64,7 @@ function permitted(
     }
     case "convert":
       return operation.invalid === null
-        ? { ...operation, invalid: denies(needsOfConversion(from, state)) }
+        ? { ...operation, invalid: denies.needs(needsOfConversion(from, state)) }
         : operation;
     case "unsupported":
       return operation;

@@ -1,6 +1,7 @@
 // /tepui/v1/stores/NAME: what frameworks keep in the cluster, for programs of any language. GET shows entries or, with `watch`,
 // goes on telling of changes; POST changes several keys at once; DELETE ends a store.
 import type { Pieces } from "../../contract/composed.ts";
+import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
 import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmed, replyToOutcome, unconfirmed } from "../context.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
@@ -12,7 +13,8 @@ import { listPieces, type Reader, wantedOf } from "./shown.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
-  "This cluster has no key for secrets, and keeps none unencrypted: start the masters with --store-key FILE";
+  "The masters have no store key to encrypt secrets with. Create one with `openssl rand -base64 32 > store.key`, " +
+  "copy it to every master, and restart the masters with --store-key store.key";
 
 export const showStores: ReadHandler = (context, request, { response }) => {
   const { query, caller, rest } = request;
@@ -73,7 +75,7 @@ function withSealed(wanted: Wanted, { name }: StoreName, secrets: SecretBox | nu
   return { ...wanted, put };
 }
 
-/** All that the caller may use. */
+/** All that the caller may use. `resolvesSecrets`: every master resolves secret references in tasks. */
 function listOfStores(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
   const { gate, master } = context;
   const stores = [...master.state().stores.all.values()]
@@ -82,7 +84,8 @@ function listOfStores(context: ApiContext, { caller, target }: PathRequest): Pro
       ...{ owner, name, keys: entries.size, characters },
       ...(frameworkId === undefined ? {} : { frameworkId }),
     }));
-  return confirmed(context, json({ stores }), target);
+  const resolvesSecrets = master.state().format >= TASK_SECRETS_SINCE;
+  return confirmed(context, json({ stores, resolvesSecrets }), target);
 }
 
 /** All that the reader wants, or those of the keys that there are. */

@@ -25,6 +25,9 @@ export const SIGNED_SINCE = 5;
 /** The first that knows certificates, whose an agent's id is, and tokens that are good at one agent only. */
 export const CERTIFICATES_SINCE = 6;
 
+/** The first in which tasks hold encrypted secrets, and in which every master resolves secret references. */
+export const TASK_SECRETS_SINCE = 7;
+
 /** In order, one for each version from 1 to OLDEST_FORMAT_WRITTEN - 1. */
 export const MIGRATIONS: readonly Migration[] = [chunkedSnapshots, encodedTasks];
 

@@ -9,10 +9,11 @@ function neededFor(kind: string, operation: OfferOperation): readonly Need[] {
   const asked: Need[] = [];
   const accept = { kind: "accept", operations: [{ kind, invalid: null, tasks: [] }] } as never;
   const framework = { user: "web", principal: "web" } as never;
-  permittedAccept(accept, [operation], framework, {} as never, (needs) => {
-    asked.push(...needs);
+  const needs = (needed: readonly Need[]) => {
+    for (const need of needed) asked.push(need);
     return null;
-  });
+  };
+  permittedAccept(accept, [operation], framework, {} as never, { needs, secrets: () => null });
   return asked;
 }
 

@@ -1,0 +1,25 @@
+// Secret references: which store entry one names. A framework reaches only the stores of its own principal.
+import type { SecretReference } from "../../contract/types.ts";
+import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
+import { findStore, type Store } from "../../state/stores.ts";
+
+export interface Referenced {
+  readonly storeName: string;
+  readonly key: string;
+  readonly store: Store | undefined;
+}
+
+/** `{name: STORE, key: KEY}`, or `{name: "STORE/KEY"}` for frameworks such as Spark that set only a name. */
+export function referenced(
+  reference: SecretReference,
+  { principal }: FrameworkSpec,
+  { stores }: ClusterState,
+): Referenced {
+  const [storeName = "", ...rest] = referenceText(reference).replace(/^\//, "").split("/");
+  const store = findStore(stores, { owner: principal ?? "", name: storeName });
+  return { storeName, key: rest.join("/"), store };
+}
+
+export function referenceText({ name, key }: SecretReference): string {
+  return key === undefined || key === "" ? name : `${name}/${key}`;
+}

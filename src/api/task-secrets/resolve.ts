@@ -1,0 +1,114 @@
+// Puts the values of secrets into a launch on its way to the agent: references are read from the store, encrypted values are
+// decrypted. This happens after the log, so the log never holds the values, and an agent gets only those of its own tasks.
+import { Packr } from "msgpackr";
+import { AGENT_FRAME_BYTES_MAX, type RunGroup, type RunTask } from "../../contract/agent-protocol.ts";
+import type { Secret, SecretReference, TaskInfo } from "../../contract/types.ts";
+import { mapSecrets } from "../../contract/without-secrets.ts";
+import type { FrameworkId } from "../../kernel/ids.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { AgentMessage } from "../../state/effects.ts";
+import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
+import { LAUNCH_SECRETS_BYTES_MAX } from "../limits.ts";
+import { placeOf, type SecretBox } from "../store/secrets.ts";
+import { referenced, referenceText } from "./references.ts";
+import { openValue } from "./sealed-values.ts";
+
+type Launch = RunTask | RunGroup;
+
+export interface SecretSource {
+  readonly frameworkId: FrameworkId;
+  readonly framework: FrameworkSpec;
+  readonly state: ClusterState;
+  readonly box: SecretBox | null;
+}
+
+/** How a Secret begins in protobuf: type REFERENCE and its reference, or type VALUE and its value. */
+const SECRET_STARTS = ["\x08\x01\x12", "\x08\x02\x1a"];
+/** A name from a framework, in a status message. Characters. */
+const NAME_SHOWN_MAX = 200;
+const WRONG_KEY = "the leading master has another --store-key, or none";
+const TOO_LARGE = `The secrets of one launch are limited to ${LAUNCH_SECRETS_BYTES_MAX} bytes (LAUNCH_SECRETS_BYTES_MAX)`;
+
+/** False for nearly all tasks without secrets, which then go to the agent without being decoded. */
+export function mayHoldSecrets({ task }: Extract<AgentMessage, { readonly kind: "run" }>): boolean {
+  return typeof task !== "string" || SECRET_STARTS.some((start) => task.includes(start));
+}
+
+/** If a secret cannot be resolved, the launch gets `secretError` and no value at all. */
+export function withResolvedSecrets(launch: Launch, source: SecretSource): Launch {
+  const resolver = new Resolver(source);
+  const resolved = resolver.resolveLaunch(launch);
+  if (!resolver.hasSecrets) return launch;
+  const secretError = resolver.error ?? (fitsFrame(resolved) ? null : TOO_LARGE);
+  return secretError === null ? resolved : { ...mapSecrets(launch, withheld), secretError };
+}
+
+class Resolver {
+  hasSecrets = false;
+  /** The first one. */
+  error: string | null = null;
+  readonly #source: SecretSource;
+  #bytes = 0;
+
+  constructor(source: SecretSource) {
+    this.#source = source;
+  }
+
+  resolveLaunch(launch: Launch): Launch {
+    if (launch.kind === "run")
+      return { ...launch, task: this.#task(launch.task, launch.task.executor !== undefined) };
+    const executor = mapSecrets(launch.executor, (secret) => this.#secret(secret, false));
+    const tasks = launch.tasks.map((task) => this.#task(task, executor.type !== "DEFAULT"));
+    return { ...launch, executor, tasks };
+  }
+
+  #task({ executor, ...task }: TaskInfo, hasCustomExecutor: boolean): TaskInfo {
+    const resolved = mapSecrets(task, (secret) => this.#secret(secret, hasCustomExecutor));
+    if (executor === undefined) return resolved;
+    return { ...resolved, executor: mapSecrets(executor, (secret) => this.#secret(secret, false)) };
+  }
+
+  /** @param isForExecutor a custom executor interprets its tasks, and may know a reference that the cluster does not */
+  #secret(secret: Secret, isForExecutor: boolean): Secret {
+    this.hasSecrets = true;
+    if (this.error !== null) return secret;
+    const data = this.#read(secret);
+    if (!data.ok) {
+      if (!isForExecutor || secret.value !== undefined) this.error = data.error;
+      return secret;
+    }
+    this.#bytes += data.value.length;
+    if (this.#bytes > LAUNCH_SECRETS_BYTES_MAX) this.error = TOO_LARGE;
+    return { type: "VALUE", value: { data: data.value } };
+  }
+
+  #read({ value, reference = { name: "" } }: Secret): Result<Uint8Array, string> {
+    if (value === undefined) return readReference(reference, this.#source);
+    const data = openValue(value.data, this.#source.frameworkId, this.#source.box);
+    return data === null ? err(`A secret passed by value cannot be decrypted: ${WRONG_KEY}`) : ok(data);
+  }
+}
+
+function readReference(reference: SecretReference, source: SecretSource): Result<Uint8Array, string> {
+  const { framework, state, box } = source;
+  const { storeName, key, store } = referenced(reference, framework, state);
+  const name = referenceText(reference).slice(0, NAME_SHOWN_MAX);
+  const entry = store?.entries.get(key);
+  if (entry === undefined) {
+    const where = framework.principal === null ? "" : ` in the stores of principal '${framework.principal}'`;
+    return err(`Secret '${name}' does not exist${where}`);
+  }
+  const text =
+    entry.secret === true ? (box?.open(entry.value, placeOf(storeName, key)) ?? null) : entry.value;
+  return text === null ? err(`Secret '${name}' cannot be decrypted: ${WRONG_KEY}`) : ok(Buffer.from(text));
+}
+
+/** Agents that do not know `secretError` refuse a task with a reference, and so never run one with ciphertext. */
+function withheld(secret: Secret): Secret {
+  const name = secret.reference === undefined ? "(passed by value)" : referenceText(secret.reference);
+  return { type: "REFERENCE", reference: { name } };
+}
+
+function fitsFrame(launch: Launch): boolean {
+  return new Packr({ useRecords: false }).pack(launch).length <= AGENT_FRAME_BYTES_MAX;
+}

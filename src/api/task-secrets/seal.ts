@@ -1,0 +1,93 @@
+// Prepares the secrets in an ACCEPT for the log: values are encrypted with the store key, references stay references.
+import type { ExecutorInfo, OfferOperation, SchedulerCall, Secret, TaskInfo } from "../../contract/types.ts";
+import { mapSecrets } from "../../contract/without-secrets.ts";
+import { type AgentId, asId, type ExecutorId } from "../../kernel/ids.ts";
+import { findExecutor } from "../../state/lookups.ts";
+import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
+import type { SecretBox } from "../store/secrets.ts";
+import { openValue, sealValue } from "./sealed-values.ts";
+
+interface Sealing {
+  readonly framework: Framework;
+  readonly box: SecretBox | null;
+  /** False while a master that cannot decrypt task secrets could become leader. */
+  readonly mayEncrypt: boolean;
+}
+
+/** @returns the same call if it holds no secret */
+export function withSealedSecrets(
+  call: SchedulerCall,
+  framework: Framework | undefined,
+  { format }: ClusterState,
+  box: SecretBox | null,
+): SchedulerCall {
+  const { accept } = call;
+  if (call.type !== "ACCEPT" || accept?.operations === undefined || framework === undefined) return call;
+  const sealing = { framework, box, mayEncrypt: format >= TASK_SECRETS_SINCE };
+  const operations = mapped(accept.operations, (operation) => sealOperation(operation, sealing));
+  return operations === accept.operations ? call : { ...call, accept: { ...accept, operations } };
+}
+
+function sealOperation(operation: OfferOperation, sealing: Sealing): OfferOperation {
+  const { type, launch, launch_group: group } = operation;
+  if (type === "LAUNCH" && launch?.task_infos !== undefined) {
+    const task_infos = mapped(launch.task_infos, (task) => sealTask(task, sealing));
+    return task_infos === launch.task_infos ? operation : { ...operation, launch: { task_infos } };
+  }
+  if (type !== "LAUNCH_GROUP" || group?.task_group.tasks?.[0] === undefined) return operation;
+  const tasks = mapped(group.task_group.tasks, (task) => sealTask(task, sealing));
+  const executor = sealExecutor(group.executor, group.task_group.tasks[0], sealing);
+  if (tasks === group.task_group.tasks && executor === group.executor) return operation;
+  return { ...operation, launch_group: { executor, task_group: { tasks } } };
+}
+
+/** The fields of a TaskInfo that can hold a Secret, beside its executor. Most tasks have few of them. */
+const SECRET_FIELDS = ["command", "container", "health_check", "check"] as const;
+
+function sealTask(task: TaskInfo, sealing: Sealing): TaskInfo {
+  let sealed = task;
+  for (const name of SECRET_FIELDS) {
+    const field = mapSecrets(task[name], (secret) => sealSecret(secret, sealing));
+    if (field !== task[name]) sealed = { ...sealed, [name]: field };
+  }
+  if (task.executor === undefined) return sealed;
+  const executor = sealExecutor(task.executor, task, sealing);
+  return executor === task.executor ? sealed : { ...sealed, executor };
+}
+
+/**
+ * A task joins a running executor only if both ExecutorInfos are equal. That executor may date from before an upgrade or a key
+ * rotation, so its values keep the form in which it was logged.
+ */
+function sealExecutor(executor: ExecutorInfo, { agent_id }: TaskInfo, sealing: Sealing): ExecutorInfo {
+  const { framework, box } = sealing;
+  const executorId = asId<ExecutorId>(executor.executor_id.value);
+  const logged = new Map<string, Secret>();
+  mapSecrets(findExecutor(framework, asId<AgentId>(agent_id.value), executorId)?.wire, (secret) => {
+    const clear = secret.value === undefined ? null : openValue(secret.value.data, framework.id, box);
+    if (clear !== null) logged.set(base64Of(clear), secret);
+    return secret;
+  });
+  const loggedAs = ({ value }: Secret) =>
+    value === undefined ? undefined : logged.get(base64Of(value.data));
+  return mapSecrets(executor, (secret) => loggedAs(secret) ?? sealSecret(secret, sealing));
+}
+
+function base64Of(data: Uint8Array): string {
+  return Buffer.from(data).toString("base64");
+}
+
+/** Always a new message with its type: the task is then encoded again, in the form that `mayHoldSecrets` looks for. */
+function sealSecret(secret: Secret, { framework, box, mayEncrypt }: Sealing): Secret {
+  if (secret.value === undefined) return { ...secret, type: "REFERENCE" };
+  const { data } = secret.value;
+  const logged = box !== null && mayEncrypt ? sealValue(data, framework.id, box) : data;
+  return { type: "VALUE", value: { data: logged } };
+}
+
+/** The same list if no item changes. */
+function mapped<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
+  const replaced = items.map(replace);
+  return replaced.every((item, at) => item === items[at]) ? items : replaced;
+}

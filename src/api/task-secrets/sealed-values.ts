@@ -1,0 +1,28 @@
+// The encrypted form of a secret that a framework passes by value: a marker, then the ciphertext, in Secret.value.data.
+import type { FrameworkId } from "../../kernel/ids.ts";
+import type { SecretBox } from "../store/secrets.ts";
+
+const MARKER = Buffer.from("\0tepui-sealed\0");
+
+/** Equal values of one framework give equal bytes, because masters compare the ExecutorInfos of its tasks. */
+export function sealValue(data: Uint8Array, frameworkId: FrameworkId, box: SecretBox): Uint8Array {
+  const sealed = box.sealDeterministically(Buffer.from(data).toString("base64"), placeOf(frameworkId));
+  return Buffer.concat([MARKER, Buffer.from(sealed, "base64")]);
+}
+
+/** @returns the data itself if it is not encrypted; null if this master lacks the key */
+export function openValue(
+  data: Uint8Array,
+  frameworkId: FrameworkId,
+  box: SecretBox | null,
+): Uint8Array | null {
+  if (!MARKER.equals(data.subarray(0, MARKER.length))) return data;
+  const sealed = Buffer.from(data.subarray(MARKER.length)).toString("base64");
+  const opened = box?.open(sealed, placeOf(frameworkId)) ?? null;
+  return opened === null ? null : Buffer.from(opened, "base64");
+}
+
+/** Store names are never empty, so this is not the place of any store entry. */
+function placeOf(frameworkId: FrameworkId): string {
+  return `/${frameworkId}`;
+}
