@@ -3,6 +3,7 @@ import { Command, CommanderError } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { packageVersion } from "../host/version.ts";
 import { COMMANDS, type CommandEntry } from "./commands.ts";
+import { redacted } from "./redacted.ts";
 import { print, tell } from "./terminal.ts";
 
 const DESCRIPTION =
@@ -24,7 +25,7 @@ export async function runProgram(words: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
     else {
-      tell(error instanceof Error ? error.message : String(error));
+      tell(redacted(error instanceof Error ? error.message : String(error)));
       // Not by itself: the channel to whoever started us would keep a process alive that has failed.
       process.exit(exitCodeOf(error));
     }
@@ -51,7 +52,9 @@ function termOf(command: Command): string {
 /** Errors of usage are thrown, not exited on, so that they end with one code whatever the command. */
 function applyToAll(command: Command, words: string): void {
   command.exitOverride();
-  command.configureOutput({ writeErr: (text) => print(text.trimEnd().split("\n"), process.stderr) });
+  command.configureOutput({
+    writeErr: (text) => print(redacted(text).trimEnd().split("\n"), process.stderr),
+  });
   command.showHelpAfterError(`(see "${words} --help")`);
   for (const child of command.commands) applyToAll(child, `${words} ${child.name()}`);
 }

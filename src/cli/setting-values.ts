@@ -1,6 +1,7 @@
 // From what stands in a flag, the environment or a settings file to the value of a setting: blanks around it, capitals and
 // the several words for yes and no make no difference.
 import { InvalidArgumentError, Option } from "commander";
+import { variableOf } from "./setting-variables.ts";
 
 export interface Setting {
   /** `--data-dir <path>`, or `--once` for a switch. */
@@ -32,7 +33,7 @@ export interface Setting {
 /** With what turns its text into its value, but for one that may stand in a file: see values-in-files.ts. */
 export function optionOf(setting: Setting): Option {
   const option = new Option(setting.flags, describedIn(setting));
-  option.env(setting.variable ?? `TEPUI_${longName(setting).toUpperCase().replaceAll("-", "_")}`);
+  option.env(setting.variable ?? variableOf(setting.flags, longName(setting), process.env));
   if (setting.default !== undefined) option.default(setting.default, setting.defaultText);
   if (setting.choices !== undefined) option.choices(setting.choices);
   const parser = parserOf(setting);

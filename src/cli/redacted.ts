@@ -1,0 +1,29 @@
+// Error messages quote the input that caused them. This removes credentials from them before they are printed.
+
+const MASK = "***";
+const SECRET_VARIABLES = ["TEPUI_SECRET", "TEPUI_TOKEN"];
+/** A longer TEPUI_KEY is the key itself, not a path. Characters. */
+const KEY_PATH_MAX = 150;
+
+const PATTERNS: readonly RegExp[] = [
+  // scheme://user:password@host; the password may hold anything but whitespace.
+  /(\b[a-z][\w+.-]*:\/\/[^\s:/@]*:)\S*(?=@)/gi,
+  // 'user:password@host', but not an image with a digest.
+  /(['"][^\s'":/@]+:)(?!\/\/)[^\s'"]*(?=@(?!sha\d))/g,
+  // Commander's messages for --password=… and for an invalid invitation.
+  /(unknown option '--[\w-]+=).*(?=')/g,
+  /(<invitation>' (?:argument|value) ').*?(?=' (?:is invalid|from env))/g,
+];
+
+export function redacted(text: string, environment: NodeJS.ProcessEnv = process.env): string {
+  const { TEPUI_KEY: key = "" } = environment;
+  const secrets = [
+    ...SECRET_VARIABLES.map((name) => environment[name] ?? ""),
+    key.length > KEY_PATH_MAX ? key : "",
+  ];
+  let shown = text;
+  // Only where it is quoted: masking a password that is also an ordinary word of the message would give it away.
+  for (const secret of secrets.map((each) => each.trim()).filter((each) => each !== ""))
+    shown = shown.replaceAll(`"${secret}"`, `"${MASK}"`).replaceAll(`'${secret}'`, `'${MASK}'`);
+  return PATTERNS.reduce((current, pattern) => current.replace(pattern, `$1${MASK}`), shown);
+}
