@@ -169,6 +169,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./weights.ts")).weightsCommand(),
   },
   {
+    name: "secret",
+    usage: "",
+    description: "set, list and remove the secrets of services and jobs",
+    load: async () => (await import("./secret.ts")).secretCommand(),
+  },
+  {
     name: "store",
     usage: "",
     description: "show and change what frameworks keep in the cluster",

@@ -36,7 +36,7 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--enable-features <list>",
-    description: "what definitions may use beside the rest: secrets, gpu_resources, or both with a comma",
+    description: "optional features of definitions: gpu_resources; secrets is accepted and always on",
     parse: parseFeatures,
   },
   {
@@ -94,7 +94,7 @@ async function run(flags: ServicesFlags): Promise<void> {
     masters: flags.master,
     definitions: {
       ...defaultSettings,
-      features: flags.enableFeatures ?? defaultSettings.features,
+      features: new Set<Feature>(["secrets", ...(flags.enableFeatures ?? [])]),
       mesosRole: flags.mesosRole,
     },
     listenHost: flags.listen,

@@ -6,6 +6,7 @@ import { leaderJson, type OperatorFlags, operatorSettings, patienceOf } from "./
 import { secretFor } from "./secret-input.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { shownText } from "./shown-output.ts";
+import { checkStoreOwner } from "./store-owner.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
 
@@ -106,10 +107,15 @@ async function list(store: string | undefined, prefix: string | undefined, flags
   }
 }
 
-async function listStores(flags: StoreFlags): Promise<void> {
+async function visibleStores(flags: StoreFlags): Promise<readonly ShownStore[]> {
   const { stores } = (await leaderJson(PATH, patienceOf(flags))) as {
     readonly stores: readonly ShownStore[];
   };
+  return stores;
+}
+
+async function listStores(flags: StoreFlags): Promise<void> {
+  const stores = await visibleStores(flags);
   const wanted = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
   if (flags.json === true) printJson(wanted);
   else if (wanted.length === 0) print("There are none");
@@ -130,6 +136,12 @@ async function get(store: string, key: string, flags: StoreFlags): Promise<void>
 async function put(store: string, key: string, given: string | undefined, flags: PutFlags): Promise<void> {
   if (flags.secret === true && given !== undefined)
     throw new Error("leave the secret out: it is asked for, or read from standard input");
+  if (flags.owner === undefined) {
+    const owners = (await visibleStores(flags))
+      .filter(({ name }) => name === store)
+      .map(({ owner }) => owner);
+    await checkStoreOwner(store, owners, flags.master);
+  }
   const value =
     flags.secret === true
       ? ({ value: await secretFor(`Value of ${key}: `), secret: true } as const)

@@ -14,9 +14,11 @@ import type { DefinitionSettings } from "../frameworks/services/definitions/inde
 import { Secrets } from "../frameworks/services/keeper/secrets.ts";
 import type { Leadership } from "../frameworks/services/parts.ts";
 import { newPlacement } from "../frameworks/services/placement/place-instance.ts";
+import { SERVICES_STORE } from "../frameworks/services/placement/secrets.ts";
 import { ownName } from "../frameworks/services/process/own-name.ts";
 import { probe } from "../frameworks/services/process/probe.ts";
 import { ServicesProcess } from "../frameworks/services/process/process.ts";
+import { resolvesSecrets } from "../frameworks/services/process/resolves-secrets.ts";
 import { addressText } from "../kernel/address.ts";
 import type { Tracer } from "../kernel/ports.ts";
 import { nodeClock } from "./node-clock.ts";
@@ -24,7 +26,6 @@ import { nodeRandom } from "./node-random.ts";
 import { type ApiTls, openApiTls } from "./tls/api-tls.ts";
 import { packageVersion } from "./version.ts";
 
-const STORE_NAME = "marathon";
 const JOBS_STORE_NAME = "jobs";
 
 export interface ServicesConfig {
@@ -57,7 +58,9 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
   let jobs: JobsProcess | undefined;
   const outside = outsideOf();
+  const store = new Store({ masters, name: SERVICES_STORE });
   const api = createServicesApi({
+    secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
     about: { version: packageVersion(), masters },
@@ -72,8 +75,12 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   });
   const address = await listen(api, config);
   const scheme = tls === null ? "http" : "https";
-  const store = new Store({ masters, name: STORE_NAME });
-  const secrets = new Secrets({ store, clock: nodeClock, tracer });
+  const secrets = new Secrets({
+    store,
+    clock: nodeClock,
+    tracer,
+    resolvesReferences: () => resolvesSecrets(masters, outside),
+  });
   const common = {
     clock: nodeClock,
     random: nodeRandom(),

@@ -11,7 +11,7 @@ import { takeNeeds } from "../services/placement/needs.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
 import { type Preference, Rest } from "../services/placement/rest.ts";
-import { type SecretOf, secretsOf } from "../services/placement/secrets.ts";
+import { type FindSecret, type SecretOf, secretsOf } from "../services/placement/secrets.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { Work } from "./definitions/types.ts";
 
@@ -21,7 +21,7 @@ const ALONE = { instances: [], except: "", since: "" };
 const NO_PORTS = { ports: [], hostPorts: [] };
 
 /** @param secret by its source */
-export function newTaskPlacement(secret: (source: string) => string | undefined): PlaceTask {
+export function newTaskPlacement(secret: FindSecret): PlaceTask {
   const constraints = new Constraints();
   const apps = new WeakMap<Work, AppDefinition>();
   const appOf = (work: Work): AppDefinition => {

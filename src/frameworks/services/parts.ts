@@ -5,6 +5,7 @@ import type { Offer, OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { PathId } from "./definitions/types.ts";
 import type { Instance, InstanceTask, Place, RejectReason, RunSpec, ServicesState, Wanted } from "./model.ts";
+import type { FindSecret } from "./placement/secrets.ts";
 
 /** What HTTP and the command line ask the core for. */
 export interface Services {
@@ -91,7 +92,7 @@ export interface PlacementRequest {
   readonly random: () => number;
   readonly nowMs: number;
   /** Of values that the spec names as secrets. */
-  readonly secret: (source: string) => string | undefined;
+  readonly secret: FindSecret;
   readonly principal?: string;
   /** Of the leading master: agents in others are for those that ask for regions. Absent where there are no regions. */
   readonly homeRegion?: string;

@@ -9,6 +9,7 @@ import { readBody } from "../../../contract/request-body.ts";
 import { UNCHANGING, type Verbosity } from "../../../contract/verbosity.ts";
 import type { Tracer } from "../../../kernel/ports.ts";
 import type { RunningJobs } from "../../jobs/core/ports.ts";
+import type { KeyStore } from "../../sdk/index.ts";
 import type { OutsideClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { Leadership, Services } from "../parts.ts";
@@ -32,6 +33,8 @@ export interface ServicesApiOptions {
   readonly tracer: Tracer;
   /** Those of this process, while they are active. */
   readonly jobs?: () => RunningJobs | undefined;
+  /** Where /v2/secrets writes. */
+  readonly secretStore?: KeyStore;
   /** Everybody may do everything if left out. */
   readonly askMasters?: AskMasters;
   /** For the way to the active process; null for plain HTTP. */
@@ -191,6 +194,7 @@ class HttpApi implements ServicesApi {
     return {
       services,
       ...(jobs === undefined ? {} : { jobs }),
+      ...(this.#options.secretStore === undefined ? {} : { secretStore: this.#options.secretStore }),
       settings,
       clock,
       tracer,

@@ -2,15 +2,19 @@
 import type { Verbosity } from "../../../contract/verbosity.ts";
 import type { Tracer } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
+import type { KeyStore } from "../../sdk/index.ts";
 import type { OutsideClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { EventHub } from "./event-hub.ts";
-import type { UsedServices } from "./restricted.ts";
+import type { Rights, UsedServices } from "./restricted.ts";
 import { timeText } from "./time-text.ts";
 import type { Traffic } from "./traffic.ts";
 
 export interface ApiContext extends JobsApiContext {
   readonly services: UsedServices;
+  /** Of the client; left out if it has all. */
+  readonly rights?: Rights;
+  readonly secretStore?: KeyStore;
   readonly settings: DefinitionSettings;
   readonly clock: OutsideClock;
   readonly tracer: Tracer;

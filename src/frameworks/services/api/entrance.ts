@@ -16,7 +16,7 @@ export interface Target {
 }
 
 /** Single services, which callers may have rights to one by one. */
-const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks)(\/|$)/;
+const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|secrets)(\/|$)/;
 
 const UNKNOWN = message(500, "URI not found");
 
@@ -53,7 +53,9 @@ export async function enter(
   if (admission?.kind === "refused") return admission.reply;
   const { rights } = admission ?? {};
   const own =
-    rights === undefined ? context : { ...context, services: new RestrictedServices(services, rights) };
+    rights === undefined
+      ? context
+      : { ...context, rights, services: new RestrictedServices(services, rights) };
   return await route.handle(own, {
     method,
     path: url.split("?")[0] ?? "/",

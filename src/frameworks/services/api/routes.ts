@@ -28,6 +28,7 @@ import {
   showOnePod,
 } from "./handlers/pods.ts";
 import { resetDelay, showQueue } from "./handlers/queue.ts";
+import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
   endLeadership,
   listLoggers,
@@ -133,5 +134,8 @@ export const ROUTES: readonly Route[] = [
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
   { method: "GET", path: "/v2/tasks", permission: "see", handle: listTasks },
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },
+  { method: "GET", path: "/v2/secrets", permission: "see", handle: listSecrets },
+  { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
+  { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
   ...JOB_ROUTES,
 ];

@@ -1,6 +1,8 @@
 // What the core needs of others: time, randomness, a place for each instance, the scheduler's connection and the store.
+
 import type { Clock, Random } from "../../../kernel/ports.ts";
 import type { PlaceInstance, Services } from "../parts.ts";
+import type { FindSecret } from "../placement/secrets.ts";
 import type { SchedulerAction } from "./actions.ts";
 import type { Input } from "./inputs.ts";
 import type { Kept } from "./kept.ts";
@@ -9,7 +11,7 @@ export interface CorePorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly place: PlaceInstance;
-  readonly secret: (source: string) => string | undefined;
+  readonly secret: FindSecret;
   readonly principal?: string;
   /**
    * Writes the entries, 1,000 at most and each key once: all together, or in their order. Resolves when all are kept; called again

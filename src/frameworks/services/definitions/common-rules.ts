@@ -51,7 +51,12 @@ export function decimal(value: number): string {
 }
 
 export function* needsFeature(feature: Feature, path: string, settings: DefinitionSettings): Faults {
-  const missing = `Feature ${feature} is not enabled. Enable with --enable_features ${feature})`;
+  // External volumes cannot be enabled here; their message is Marathon's own, which its clients know.
+  const hint =
+    feature === "external_volumes"
+      ? `--enable_features ${feature})`
+      : `tepui services --enable-features ${feature}`;
+  const missing = `Feature ${feature} is not enabled. Enable with ${hint}`;
   yield* when(!settings.features.has(feature), path, missing);
 }
 

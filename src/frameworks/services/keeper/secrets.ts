@@ -1,22 +1,25 @@
-// The secrets that apps, pods and jobs name, by their sources: keys of the services' store. Whoever changes one need not start
-// anything anew: the next tasks have it.
+// The secrets that apps, pods and jobs name, by their sources: keys of the services' store. Tasks refer to them, and the masters
+// resolve the references at launch. While a master of an older release remains, tasks carry the values instead.
 import type { Clock, Tracer } from "../../../kernel/ports.ts";
-import type { KeyStore, StoreNews } from "../../sdk/index.ts";
+import type { KeyStore, StoreEntry, StoreNews } from "../../sdk/index.ts";
+import { type FindSecret, SECRET_PREFIX as PREFIX, referenceTo, secretNameOf } from "../placement/secrets.ts";
 
-const PREFIX = "secret/";
 const RETRY_MS = 1_000;
 
 export interface SecretsOptions {
   readonly store: KeyStore;
   readonly clock: Clock;
   readonly tracer: Tracer;
+  /** Whether all masters resolve references. Once true, it stays true. */
+  readonly resolvesReferences: () => Promise<boolean>;
 }
 
 export class Secrets {
   /** Resolves when they have been read for the first time, or need not be any more. */
   readonly known: Promise<void>;
   readonly #options: SecretsOptions;
-  readonly #values = new Map<string, string>();
+  readonly #entries = new Map<string, StoreEntry>();
+  #usesReferences = false;
   readonly #stopped = new AbortController();
   #onKnown: () => void = () => undefined;
 
@@ -25,15 +28,34 @@ export class Secrets {
     this.known = new Promise((resolve) => {
       this.#onKnown = resolve;
     });
-    void this.#follow();
+    void this.#start();
   }
 
-  /** Undefined: there is none. */
-  readonly find = (source: string): string | undefined => this.#values.get(nameOf(source));
+  readonly find: FindSecret = (source) => {
+    const entry = this.#entries.get(secretNameOf(source));
+    if (entry === undefined) return undefined;
+    if (this.#usesReferences) return referenceTo(entry.key);
+    return { type: "VALUE", value: { data: new TextEncoder().encode(entry.value) } };
+  };
 
   stop(): void {
     this.#stopped.abort();
     this.#onKnown();
+  }
+
+  /** Asks before the first launch, so that no value travels without need. */
+  async #start(): Promise<void> {
+    await this.#askMasters();
+    void this.#follow();
+    while (!this.#usesReferences && !this.#stopped.signal.aborted) {
+      await new Promise<void>((resolve) => this.#options.clock.after(RETRY_MS, resolve));
+      await this.#askMasters();
+    }
+  }
+
+  async #askMasters(): Promise<void> {
+    if (this.#stopped.signal.aborted) return;
+    this.#usesReferences = await this.#options.resolvesReferences().catch(() => false);
   }
 
   async #follow(): Promise<void> {
@@ -52,15 +74,10 @@ export class Secrets {
   }
 
   #take(news: StoreNews): void {
-    if (news.kind === "listing") this.#values.clear();
+    if (news.kind === "listing") this.#entries.clear();
     const [put, deleted] = news.kind === "listing" ? [news.entries, []] : [news.put, news.deleted];
-    for (const key of deleted) this.#values.delete(nameOf(key.slice(PREFIX.length)));
-    for (const { key, value } of put) this.#values.set(nameOf(key.slice(PREFIX.length)), value);
+    for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(PREFIX.length)));
+    for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(PREFIX.length)), entry);
     this.#onKnown();
   }
-}
-
-/** `/shop/token` and `shop/token` are one. */
-function nameOf(source: string): string {
-  return source.replace(/^\/+/, "");
 }

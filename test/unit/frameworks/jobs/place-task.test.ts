@@ -5,7 +5,9 @@ import type { Work } from "../../../../src/frameworks/jobs/definitions/types.ts"
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import { job } from "./world.ts";
 
-const place = newTaskPlacement((source) => (source === "/db" ? "sesame" : undefined));
+const place = newTaskPlacement((source) =>
+  source === "/db" ? { type: "VALUE", value: { data: new TextEncoder().encode("sesame") } } : undefined,
+);
 
 function scalar(name: string, value: number) {
   return { name, type: "SCALAR", scalar: { value } } as const;

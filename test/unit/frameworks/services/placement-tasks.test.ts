@@ -147,7 +147,7 @@ test("Marathon's variables, over which an app's own win", () => {
   });
 });
 
-test("secrets go by value into variables, files and logins; one that there is none of is named", () => {
+test("secrets go into variables, files and logins; one that there is none of is named", () => {
   const spec = app({
     secrets: { token: { source: "/shop/token" }, gone: { source: "/shop/gone" } },
     env: { TOKEN: { secret: "token" }, GONE: { secret: "gone" } },
@@ -157,10 +157,10 @@ test("secrets go by value into variables, files and logins; one that there is no
       volumes: [{ containerPath: "key", secret: "token" }],
     },
   });
-  const secret = (source: string) => (source === "/shop/token" ? "é" : undefined);
+  const value = { type: "VALUE", value: { data: new Uint8Array([0xc3, 0xa9]) } } as const;
+  const secret = (source: string) => (source === "/shop/token" ? value : undefined);
   const [task] = tasksOf(placed(spec, offered(), { secret }));
-  const value = { type: "VALUE", value: { data: new Uint8Array([0xc3, 0xa9]) } };
-  const reference = { type: "REFERENCE", reference: { name: "/shop/gone" } };
+  const reference = { type: "REFERENCE", reference: { name: "marathon/secret/shop/gone" } };
   const variables = task?.command?.environment?.variables;
   expect(variables).toContainEqual({ name: "TOKEN", type: "SECRET", secret: value });
   expect(variables).toContainEqual({ name: "GONE", type: "SECRET", secret: reference });

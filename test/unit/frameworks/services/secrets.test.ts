@@ -11,14 +11,29 @@ afterEach(() => secrets?.stop());
 
 test("they are found by their sources, with a slash before them or without, and follow every change", async () => {
   const store = new MemoryStore();
+  let isUpgraded = false;
   await store.change({ put: { "secret/shop/token": { value: "old", secret: true }, other: "x" } });
-  secrets = new Secrets({ store, clock: nodeClock, tracer: silentTracer });
+  secrets = new Secrets({
+    store,
+    clock: nodeClock,
+    tracer: silentTracer,
+    resolvesReferences: async () => isUpgraded,
+  });
   await secrets.known;
   const sources = ["/shop/token", "shop/token", "new", "other"];
-  const find = () => sources.map((source) => secrets?.find(source));
+  const find = () =>
+    sources
+      .map((source) => secrets?.find(source))
+      .map((secret) =>
+        secret?.value === undefined ? secret?.reference?.name : Buffer.from(secret.value.data).toString(),
+      );
   expect(find()).toEqual(["old", "old", undefined, undefined]);
   await store.change({ put: { "secret//new": "1" }, delete: ["secret/shop/token"] });
   await expect.poll(find).toEqual([undefined, undefined, "1", undefined]);
+  isUpgraded = true;
+  await expect
+    .poll(find, { timeout: 10_000 })
+    .toEqual([undefined, undefined, "marathon/secret//new", undefined]);
 });
 
 test("who waits for them while no master answers does not keep the process from ending", async () => {
@@ -27,7 +42,12 @@ test("who waits for them while no master answers does not keep the process from 
     yield* [];
     await new Promise(() => undefined);
   };
-  secrets = new Secrets({ store, clock: nodeClock, tracer: silentTracer });
+  secrets = new Secrets({
+    store,
+    clock: nodeClock,
+    tracer: silentTracer,
+    resolvesReferences: async () => true,
+  });
   secrets.stop();
   await secrets.known;
 });

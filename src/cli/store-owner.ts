@@ -1,0 +1,32 @@
+// Every principal has its own stores, so `tepui store put` can create a second store with the name of another principal's.
+// This check keeps that from happening unnoticed.
+import { outsideOf } from "../frameworks/sdk/real-outside.ts";
+import { ownName } from "../frameworks/services/process/own-name.ts";
+import { tell } from "./terminal.ts";
+
+const STORES_OF_SERVICES = ["marathon", "jobs"];
+const SECRET_HINT = "To set a secret for services and jobs, use: tepui secret set NAME";
+
+/** @param owners of the stores of this name that the user may see @throws Error if the services' store is meant */
+export async function checkStoreOwner(
+  store: string,
+  owners: readonly string[],
+  masters: readonly string[],
+): Promise<void> {
+  const isOfServices = STORES_OF_SERVICES.includes(store);
+  if (owners.includes("") || (owners.length === 0 && !isOfServices)) return;
+  const self = (await ownName(masters, outsideOf())) ?? "";
+  const other = owners.find((owner) => owner !== self);
+  const isNew = !owners.includes(self);
+  if (other === undefined) {
+    if (isNew && self !== "")
+      tell(
+        `creating a store ${store} owned by ${self}; only services that run as ${self} read it. ${SECRET_HINT}`,
+      );
+    return;
+  }
+  const text = `the store ${store} belongs to ${other}: to change it, add --owner ${other}`;
+  if (isOfServices && isNew) throw new Error(`${text}. ${SECRET_HINT}`);
+  if (isOfServices || isNew)
+    tell(`${text}. Writing to a separate store of the same name that belongs to you`);
+}

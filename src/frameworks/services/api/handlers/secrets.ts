@@ -1,0 +1,99 @@
+// /v2/secrets: sets, lists and removes the secrets that services and jobs use. A secret is authorized like the service path of
+// the same name. No route returns a value.
+import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../../../sdk/index.ts";
+import { SECRET_PREFIX, secretNameOf } from "../../placement/secrets.ts";
+import type { ApiContext } from "../context.ts";
+import { json, message, type Reply } from "../reply.ts";
+import type { ApiRequest } from "../request.ts";
+
+const NAME_RULE =
+  "A secret's name is a path such as shop/db-password, without whitespace, control characters, or '.' and '..' as segments";
+
+export function listSecrets(context: ApiContext): Promise<Reply> {
+  return withStore(context, async (store) => {
+    const { entries } = await store.list(SECRET_PREFIX);
+    const secrets = entries
+      .map((entry) => ({ name: nameOf(entry), version: entry.version }))
+      .filter(({ name }) => context.rights?.maySee?.(`/${name}`) ?? true);
+    return json({ secrets });
+  });
+}
+
+export async function putSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
+  const name = secretNameOf(request.named.name ?? "");
+  if (name.split("/").some((segment) => /^\.{0,2}$|[\s\p{Cc}]/u.test(segment)))
+    return message(422, NAME_RULE);
+  const value = valueIn(request);
+  if (value === null)
+    return message(400, 'Expected a JSON body such as {"value": "text"}, with a value that is not empty');
+  const key = SECRET_PREFIX + name;
+  return await changing(context, name, (store, keys) =>
+    change(
+      store,
+      { put: { [key]: { value, secret: true } }, delete: keys.filter((each) => each !== key) },
+      name,
+    ),
+  );
+}
+
+export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
+  const name = secretNameOf(request.named.name ?? "");
+  return changing(context, name, async (store, keys) =>
+    keys.length === 0
+      ? message(404, `Secret '${name}' does not exist`)
+      : await change(store, { delete: keys }, name),
+  );
+}
+
+/** @param action gets the keys that hold the secret now: `store put` may have written it with a leading slash */
+async function changing(
+  context: ApiContext,
+  name: string,
+  action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
+): Promise<Reply> {
+  if (context.rights?.mayChange?.(`/${name}`) === false)
+    return message(403, `Not allowed here (change_services /${name})`);
+  return await withStore(context, async (store) => {
+    const { entries } = await store.list(SECRET_PREFIX);
+    return await action(
+      store,
+      entries.filter((entry) => nameOf(entry) === name).map(({ key }) => key),
+    );
+  });
+}
+
+async function change(store: KeyStore, wanted: StoreChange, name: string): Promise<Reply> {
+  const done = await store.change(wanted);
+  if (done.ok) return json({ name, version: done.value.revision });
+  return done.error.kind === "too-large"
+    ? message(413, done.error.message)
+    : message(409, "The secret has changed");
+}
+
+/** The masters' rejection, such as that of a missing store key, goes to the client. */
+async function withStore(
+  { secretStore }: ApiContext,
+  action: (store: KeyStore) => Promise<Reply>,
+): Promise<Reply> {
+  if (secretStore === undefined) return message(501, "This process has no store for secrets");
+  try {
+    return await action(secretStore);
+  } catch (error) {
+    if (!(error instanceof FrameworkError)) throw error;
+    return message(error.code === "refused" ? 409 : 503, error.message);
+  }
+}
+
+function nameOf({ key }: StoreEntry): string {
+  return secretNameOf(key.slice(SECRET_PREFIX.length));
+}
+
+/** A parser's error message would quote the body. */
+function valueIn({ body }: ApiRequest): string | null {
+  try {
+    const { value } = JSON.parse(Buffer.from(body).toString("utf8")) as { readonly value?: unknown };
+    return typeof value === "string" && value !== "" ? value : null;
+  } catch {
+    return null;
+  }
+}
