@@ -5,6 +5,7 @@ import type { Detail, RefusalBody } from "../frameworks/services/definitions/ind
 import { addressText, DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
 import { type Answer, ask, Denied } from "./api-client.ts";
 import { mastersSetting } from "./common-settings.ts";
+import { withFeatureHint } from "./feature-hint.ts";
 import { leaderJson } from "./operator-client.ts";
 import type { Setting } from "./settings.ts";
 
@@ -141,7 +142,7 @@ export function refusalText({ details, message }: RefusalBody): string {
 }
 
 function detailText({ errors, path }: Detail): string {
-  const words = errors.map((error) => WORDS[error] ?? error).join(", ");
+  const words = errors.map((error) => WORDS[error] ?? withFeatureHint(error)).join(", ");
   return path === "/" ? words : `${path}: ${words}`;
 }
 

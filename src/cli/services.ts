@@ -36,7 +36,12 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--enable-features <list>",
-    description: "optional features of definitions: gpu_resources; secrets is accepted and always on",
+    description: "features that definitions may use, with commas: gpu_resources, secrets (on by default)",
+    parse: parseFeatures,
+  },
+  {
+    flags: "--disable-features <list>",
+    description: "default features to turn off, unless --enable-features names them: secrets",
     parse: parseFeatures,
   },
   {
@@ -55,6 +60,7 @@ interface ServicesFlags extends TlsSettings {
   readonly port: number;
   readonly hostname?: string;
   readonly enableFeatures?: ReadonlySet<Feature>;
+  readonly disableFeatures?: ReadonlySet<Feature>;
   readonly mesosRole: string;
   readonly allowedHosts?: readonly string[];
   readonly logLevel: LogLevel;
@@ -85,6 +91,11 @@ function featureNamed(name: string): Feature {
   throw new Error(`"${name}" is none of: secrets, gpu_resources`);
 }
 
+function featuresOf({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
+  const features = new Set(enableFeatures);
+  return disableFeatures?.has("secrets") === true ? features : features.add("secrets");
+}
+
 async function run(flags: ServicesFlags): Promise<void> {
   const shutdown = watchShutdown();
   const isText = flags.logFormat === "text";
@@ -94,7 +105,7 @@ async function run(flags: ServicesFlags): Promise<void> {
     masters: flags.master,
     definitions: {
       ...defaultSettings,
-      features: new Set<Feature>(["secrets", ...(flags.enableFeatures ?? [])]),
+      features: featuresOf(flags),
       mesosRole: flags.mesosRole,
     },
     listenHost: flags.listen,

@@ -1,5 +1,5 @@
 // 479 exchanges recorded from a real Marathon, made again with a real cluster that runs their tasks.
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ask } from "../../unit/api/support/client.ts";
 import { EXPECTED, type Expected } from "./differences.ts";
@@ -11,6 +11,8 @@ let cluster: TestCluster;
 let port: number;
 
 beforeAll(async () => {
+  // Marathon was recorded without its secrets feature.
+  vi.stubEnv("TEPUI_DISABLE_FEATURES", "secrets");
   cluster = await startTestCluster({ masters: 1, agents: 2, hasServices: true });
   await cluster.ready();
   port = Number(cluster.services?.api.split(":")[1]);

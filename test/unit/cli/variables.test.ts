@@ -3,6 +3,7 @@ import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
 import { COMMANDS } from "../../../src/cli/commands.ts";
 import { redacted } from "../../../src/cli/redacted.ts";
+import { refusalText } from "../../../src/cli/service-client.ts";
 import { variableOf } from "../../../src/cli/setting-variables.ts";
 
 const LOGIN = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];
@@ -53,4 +54,11 @@ test.each([
 test("addresses and image digests stay readable", () => {
   const text = "'nginx:1@sha256:ab' at http://host:5050/path";
   expect(redacted(text, {})).toBe(text);
+});
+
+test("the hint for a disabled feature names a flag that exists", () => {
+  const errors = ["Feature gpu_resources is not enabled. Enable with --enable_features gpu_resources)"];
+  expect(refusalText({ message: "", details: [{ path: "/", errors }] })).toMatch(
+    /tepui services --enable-features gpu_resources$/,
+  );
 });

@@ -51,12 +51,7 @@ export function decimal(value: number): string {
 }
 
 export function* needsFeature(feature: Feature, path: string, settings: DefinitionSettings): Faults {
-  // External volumes cannot be enabled here; their message is Marathon's own, which its clients know.
-  const hint =
-    feature === "external_volumes"
-      ? `--enable_features ${feature})`
-      : `tepui services --enable-features ${feature}`;
-  const missing = `Feature ${feature} is not enabled. Enable with ${hint}`;
+  const missing = `Feature ${feature} is not enabled. Enable with --enable_features ${feature})`;
   yield* when(!settings.features.has(feature), path, missing);
 }
 
