@@ -2,6 +2,7 @@
 import type { Verbosity } from "../../../contract/verbosity.ts";
 import type { Tracer } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
+import type { KeyStore } from "../../sdk/index.ts";
 import type { OutsideClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { EventHub } from "./event-hub.ts";
@@ -14,6 +15,7 @@ export interface ApiContext extends JobsApiContext {
   readonly services: UsedServices;
   /** Of the requesting user, on routes that are authorized by path. */
   readonly rights?: Rights;
+  readonly secretStore?: KeyStore;
   readonly settings: DefinitionSettings;
   readonly clock: OutsideClock;
   readonly tracer: Tracer;

@@ -21,7 +21,7 @@ export interface Target {
 }
 
 /** Routes about single services, which are authorized by path. */
-const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes)(\/|$)/;
+const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets)(\/|$)/;
 /** Those of Metronome and Chronos, likewise. */
 const OF_JOBS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 

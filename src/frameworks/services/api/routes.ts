@@ -28,6 +28,7 @@ import {
   showOnePod,
 } from "./handlers/pods.ts";
 import { resetDelay, showQueue } from "./handlers/queue.ts";
+import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
   endLeadership,
   listLoggers,
@@ -136,5 +137,8 @@ export const ROUTES: readonly Route[] = [
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },
   { method: "GET", path: "/v2/volumes", permission: "see", handle: listVolumes },
   { method: "DELETE", path: "/v2/volumes/{id+}", permission: "change", handle: deleteVolumes },
+  { method: "GET", path: "/v2/secrets", permission: "see", handle: listSecrets },
+  { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
+  { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
   ...JOB_ROUTES,
 ];
