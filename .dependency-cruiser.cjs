@@ -9,7 +9,7 @@ const arrows = {
   state: ["allocator"],
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
-  history: ["log", "raft", "state", "allocator", "debugger"],
+  history: ["log", "raft", "state", "allocator", "debugger", "frameworks"],
   api: ["access", "contract", "state", "master", "allocator"],
   agents: ["access", "contract"],
   frameworks: ["contract"],
@@ -57,6 +57,7 @@ const arrows = {
 const all = Object.keys(arrows);
 const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
+  "frameworks/diagnosis",
   "frameworks/jobs/core",
   "frameworks/services/core",
   "frameworks/services/definitions",

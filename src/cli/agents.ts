@@ -14,7 +14,7 @@ import {
 } from "./operator-client.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
-import { type Line, print, printJson } from "./terminal.ts";
+import { type Line, print, printJson, tell } from "./terminal.ts";
 import { watched, watchSetting } from "./watch.ts";
 
 const LOOK = "tepui agents list";
@@ -23,6 +23,7 @@ const POLL_MS = 250;
 /** What of the answer of `/state` is looked at. */
 export interface AgentsState {
   readonly slaves: readonly AgentRow[];
+  readonly unreachable_slaves?: number;
   readonly frameworks: readonly { readonly tasks: readonly { readonly slave_id: string }[] }[];
 }
 
@@ -31,6 +32,8 @@ export interface AgentRow {
   readonly hostname: string;
   readonly port: number;
   readonly active: boolean;
+  /** Mesos omits unreachable agents from `/state`; `list` adds them. */
+  readonly unreachable?: true;
   readonly deactivated: boolean;
   readonly drain_info?: {
     readonly state: string;
@@ -149,9 +152,30 @@ export function parseSeconds(text: string): number {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const state = await agentsState(flags);
+  const state = await withUnreachable(await agentsState(flags), flags);
   if (flags.json === true) printJson(state.slaves);
   else print(state.slaves.length === 0 ? "No agent is registered." : agentsTable(state, Date.now()));
+}
+
+async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
+  if ((state.unreachable_slaves ?? 0) === 0) return state;
+  const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
+  const response = await leaderJson(path, patienceOf(flags)).catch((error: Error) => {
+    tell(`${state.unreachable_slaves} unreachable agents are not listed: ${error.message}`);
+    return { rows: [] };
+  });
+  const { rows } = response as { readonly rows: readonly { id: string; host: string; port: number }[] };
+  const unreachable = rows.map(
+    ({ id, host, port }): AgentRow => ({
+      id,
+      hostname: host,
+      port,
+      active: false,
+      deactivated: false,
+      unreachable: true,
+    }),
+  );
+  return { ...state, slaves: [...state.slaves, ...unreachable] };
 }
 
 /** @param now milliseconds since the epoch */
@@ -167,6 +191,7 @@ export function agentsTable({ slaves, frameworks }: AgentsState, now: number): r
 }
 
 export function stateText(agent: AgentRow, now: number): string {
+  if (agent.unreachable === true) return "unreachable";
   const { drain_info: drain, estimated_drain_start_time_seconds: since = 0 } = agent;
   if (drain === undefined) return agent.deactivated ? "deactivated" : agent.active ? "active" : "away";
   const seconds = Math.max(0, Math.round(now / 1_000 - since));
@@ -207,7 +232,7 @@ async function carryOut(
   flags: OperatorFlags,
   repeatable: boolean,
 ): Promise<string> {
-  const id = idOf(which, await agentsState(flags));
+  const id = idOf(which, await withUnreachable(await agentsState(flags), flags));
   const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...more } };
   try {
     await operatorOrder(call, patienceOf(flags), { repeatable, look: LOOK });
@@ -218,7 +243,7 @@ async function carryOut(
   return id;
 }
 
-/** An unknown word is taken for an id: an agent that is unreachable is in no list. @throws Error if it may mean several */
+/** An unknown word is taken for an id. @throws Error if it may mean several */
 export function idOf(which: string, { slaves }: AgentsState): string {
   const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, addressText({ host, port })];
   const called = slaves.filter((agent) => namesOf(agent).includes(which));

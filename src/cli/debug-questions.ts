@@ -30,7 +30,12 @@ export async function whyReply(session: Session, rest: string): Promise<Reply> {
   const { status, value } = await session.history.ask({ path: "why", query });
   if (status !== 200 || !Array.isArray(value)) throw new Error(String(value));
   const reports = value as readonly { readonly text: readonly string[] }[];
-  return { json: reports, lines: reports.flatMap(({ text }, i) => [...(i === 0 ? [] : [""]), ...text]) };
+  return {
+    json: reports,
+    lines: reports
+      .filter(({ text }) => text.length > 0)
+      .flatMap(({ text }, i) => [...(i === 0 ? [] : [""]), ...text]),
+  };
 }
 
 export async function differencesReply(session: Session, rest: string): Promise<Reply> {

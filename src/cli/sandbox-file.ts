@@ -71,7 +71,7 @@ export async function bytesFrom(
   return Buffer.concat(pieces).subarray(0, length);
 }
 
-async function sizeOf(sandbox: SandboxAddress, name: string): Promise<number> {
+export async function sizeOf(sandbox: SandboxAddress, name: string): Promise<number> {
   const query = new URLSearchParams({ path: `${sandbox.path}/${name}`, offset: "-1" });
   const pieces: Buffer[] = [];
   for await (const piece of await get(`http://${sandbox.agent}/files/read?${query}`)) {

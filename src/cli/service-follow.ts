@@ -1,12 +1,13 @@
 // A deployment as it goes on, until all that it changes runs as it shall: a bar, and what it waits for.
 import { setTimeout as sleep } from "node:timers/promises";
+import { causeLine } from "../frameworks/diagnosis/text.ts";
 import { EXIT } from "../host/exit-codes.ts";
+import { causesLine, fetchDiagnoses } from "./diagnosis.ts";
 import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { parseSeconds } from "./run-health.ts";
 import type { ServiceFlags, ServicesClient } from "./service-client.ts";
 import { type Progress, progressOf } from "./service-progress.ts";
 import type { Deployed, DeploymentShown } from "./service-shapes.ts";
-import { failureAt, waitingReason } from "./service-wait.ts";
 import type { Setting } from "./settings.ts";
 import { tell } from "./terminal.ts";
 
@@ -106,8 +107,12 @@ class DeploymentView {
   /** Without a health check it is enough to have begun: what ends at once is worth a word. */
   async #warn(): Promise<boolean> {
     const apps = this.#last?.affectedApps ?? [];
-    const failures = await Promise.all(apps.map((id) => failureAt(this.#client, id)));
-    const lines = failures.flatMap((failure, at) => (failure === undefined ? [] : `${apps[at]}: ${failure}`));
+    const diagnoses = await Promise.all(apps.map((search) => fetchDiagnoses(this.#masters, { search })));
+    const lines = diagnoses
+      .flat()
+      .flatMap(({ name, causes }) =>
+        causes.filter((cause) => "task" in cause).map((cause) => `${name}: ${causeLine(cause)}`),
+      );
     if (lines.length > 0) this.#bar.end();
     for (const line of lines) tell(line);
     return lines.length > 0;
@@ -145,12 +150,12 @@ class DeploymentView {
     this.#seen = now;
     if (performance.now() < this.#reasonAtMs) return;
     const ids = new Set(currentActions.flatMap(({ app, pod }) => app ?? pod ?? []));
-    const reasons = await Promise.all([...ids].map((id) => waitingReason(this.#client, this.#masters, id)));
+    const reasons = await Promise.all([...ids].map((id) => causesLine(this.#masters, "service", id)));
     const reason = [...ids].flatMap((id, at) => (reasons[at] === undefined ? [] : [`${id}: ${reasons[at]}`]));
     this.#reasonAtMs = performance.now() + REASON_MS;
     const text = reason.join("; ");
-    // Seconds that pass are no news.
-    const news = text.replaceAll(/\d+ s\b/g, "");
+    // Another restart is not a new cause.
+    const news = text.replaceAll(/; \d+ restarts?(; next attempt at \S+)?/g, "");
     if (text === "" || news === this.#reason) return;
     this.#reason = news;
     this.#bar.end();

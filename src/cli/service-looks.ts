@@ -1,8 +1,10 @@
 // `tepui service ls` and `show`: what runs, and how one of it is.
 import type { Command } from "commander";
+import type { DiagnosisReport } from "../frameworks/diagnosis/text.ts";
 import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { addressText } from "../kernel/address.ts";
+import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
 import {
   jsonSetting,
   NotThere,
@@ -13,7 +15,6 @@ import {
 } from "./service-client.ts";
 import { isHealthy, orNothing } from "./service-progress.ts";
 import type { AppShown, PodShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
-import { waitingReason } from "./service-wait.ts";
 import { withSettings } from "./settings.ts";
 import { shortened, table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -31,7 +32,7 @@ export function addLooks(parent: Command): void {
   withSettings(
     parent
       .command("show")
-      .description("one service: its instances, what it waits for, and its versions")
+      .description("one service: its instances, why any are not running, and its versions")
       .argument("<name>", "as in shop/web")
       .action(watched(show)),
     [watchSetting, ...serviceSettings, jsonSetting],
@@ -40,33 +41,58 @@ export function addLooks(parent: Command): void {
 
 async function list(word: string | undefined, flags: ServiceFlags): Promise<void> {
   const client = await servicesClient(flags);
-  const [{ apps }, pods] = await Promise.all([
+  const [{ apps }, pods, all] = await Promise.all([
     client.get<{ readonly apps: readonly AppShown[] }>("/v2/apps"),
     client.get<readonly PodStatusShown[]>("/v2/pods/::status"),
+    fetchDiagnoses(flags.master),
   ]);
   const isMeant = ({ id }: { readonly id: string }) => word === undefined || id.includes(word.toLowerCase());
   const shown = { apps: apps.filter(isMeant), pods: pods.filter(isMeant) };
-  if (flags.json === true) printJson(shown);
-  else if (shown.apps.length + shown.pods.length > 0) print(servicesTable(shown.apps, shown.pods));
+  const diagnoses = all.filter(({ name }) => isMeant({ id: name }));
+  if (flags.json === true) printJson({ ...shown, diagnoses });
+  else if (shown.apps.length + shown.pods.length > 0) print(servicesTable(shown.apps, shown.pods, diagnoses));
   else print(word === undefined ? "No service runs; begin with tepui service run." : "None is called so.");
 }
 
-export function servicesTable(apps: readonly AppShown[], pods: readonly PodStatusShown[]): readonly Line[] {
-  const rows = [...apps.map(appRow), ...pods.map(podRow)].sort(([a = ""], [b = ""]) => a.localeCompare(b));
-  return table(["NAME", "RUN", "HEALTHY", "RUNS", "CHANGED", ""], rows);
+export function servicesTable(
+  apps: readonly AppShown[],
+  pods: readonly PodStatusShown[],
+  diagnoses: readonly DiagnosisReport[] = [],
+): readonly Line[] {
+  const byName = new Map(diagnoses.map((each) => [each.name, each]));
+  const rows = [
+    ...apps.map((app) => appRow(app, byName.get(app.id))),
+    ...pods.map((pod) => podRow(pod, byName.get(pod.id))),
+  ];
+  return table(
+    ["NAME", "RUN", "HEALTHY", "RUNS", "CHANGED", "STATUS"],
+    rows.sort(([a = ""], [b = ""]) => a.localeCompare(b)),
+  );
 }
 
-function appRow(app: AppShown): readonly string[] {
+function appRow(app: AppShown, diagnosis: DiagnosisReport | undefined): readonly string[] {
   const { deployments = [], healthChecks = [], tasksHealthy = 0, tasksRunning = 0 } = app;
   const of = ofAll(app.instances, app.labels);
+  const lost = lostTasks(diagnosis).size;
   return [
     app.id,
-    `${tasksRunning}${of}`,
-    healthChecks.length === 0 ? "" : `${tasksHealthy}${of}`,
+    `${lost === 0 ? tasksRunning : diagnosis?.running}${of}`,
+    healthChecks.length === 0
+      ? ""
+      : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${of}`,
     whatRuns(app),
     app.version,
-    deployments.length === 0 ? "" : "is being deployed",
+    statusOf(diagnosis) || (deployments.length === 0 ? "" : "is being deployed"),
   ];
+}
+
+function statusOf(diagnosis: DiagnosisReport | undefined): string {
+  return diagnosis?.causes.map(({ label }) => label).join(", ") ?? "";
+}
+
+/** Tasks on absent agents, which the scheduler may still report as running and healthy. */
+function lostTasks(diagnosis: DiagnosisReport | undefined): ReadonlySet<string> {
+  return new Set(diagnosis?.causes.flatMap((cause) => ("taskIds" in cause ? cause.taskIds : [])));
 }
 
 /** Where one runs on every agent nobody has said how many there are to be. */
@@ -78,15 +104,18 @@ function whatRuns({ args = [], cmd, container }: AppShown): string {
   return shortened(container?.docker?.image ?? cmd ?? args.join(" "));
 }
 
-function podRow({ id, instances = [], spec }: PodStatusShown): readonly string[] {
+function podRow(
+  { id, instances = [], spec }: PodStatusShown,
+  diagnosis: DiagnosisReport | undefined,
+): readonly string[] {
   const stable = instances.filter(({ status }) => status === "STABLE").length;
   return [
     id,
-    `${stable}${ofAll(spec.scaling.instances, spec.labels)}`,
+    `${Math.min(stable, diagnosis?.running ?? stable)}${ofAll(spec.scaling.instances, spec.labels)}`,
     "",
     whatPodRuns(spec),
     spec.version,
-    "",
+    statusOf(diagnosis),
   ];
 }
 
@@ -102,20 +131,26 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   if (app !== undefined) return await showApp(client, app.app, flags);
   const pod = await orNothing(client.get<PodStatusShown>(`/v2/pods${id}::status`));
   if (pod === undefined) throw new NotThere(`no service is called ${id}; see tepui service ls`);
-  if (flags.json === true) return printJson(pod);
+  const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
+  if (flags.json === true) return printJson({ ...pod, diagnosis });
+  const lost = [...lostTasks(diagnosis)];
   const rows = (pod.instances ?? []).map((each) => [
     each.id,
     each.agentHostname ?? "",
-    each.status.toLowerCase(),
+    lost.some((taskId) => taskId.startsWith(`${each.id}.`)) ? "unreachable" : each.status.toLowerCase(),
     each.statusSince,
   ]);
-  print([...servicesTable([], [pod]), "", ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows)]);
+  print([
+    ...servicesTable([], [pod], diagnosis && [diagnosis]),
+    ...(await causeLines(diagnosis, flags)),
+    "",
+    ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
+  ]);
 }
 
 async function showApp(client: ServicesClient, app: AppShown, flags: ServiceFlags): Promise<void> {
-  if (flags.json === true) return printJson(app);
-  const isShort = (app.tasksRunning ?? 0) < app.instances || (app.deployments ?? []).length > 0;
-  const reason = isShort ? await waitingReason(client, flags.master, app.id) : undefined;
+  const [diagnosis] = await fetchDiagnoses(flags.master, { search: app.id });
+  if (flags.json === true) return printJson({ ...app, diagnosis });
   const { versions } = await client.get<{ readonly versions: readonly string[] }>(
     `/v2/apps${app.id}/versions`,
   );
@@ -123,13 +158,25 @@ async function showApp(client: ServicesClient, app: AppShown, flags: ServiceFlag
     .filter((version) => version < app.version)
     .sort()
     .reverse();
-  const rows = (app.tasks ?? []).map(taskRow);
+  const lost = lostTasks(diagnosis);
+  const rows = (app.tasks ?? []).map((task) =>
+    taskRow(lost.has(task.id) ? { ...task, state: "TASK_UNREACHABLE", healthCheckResults: [] } : task),
+  );
   print([
-    ...servicesTable([app], []),
-    ...(reason === undefined ? [] : ["", `waits: ${reason}`]),
+    ...servicesTable([app], [], diagnosis && [diagnosis]),
+    ...(await causeLines(diagnosis, flags)),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
     ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_SHOWN_MAX).join(", ")}`]),
   ]);
+}
+
+async function causeLines(
+  diagnosis: DiagnosisReport | undefined,
+  { master }: ServiceFlags,
+): Promise<readonly string[]> {
+  if (diagnosis === undefined)
+    return ["", "no diagnosis: the masters did not provide one (tepui why shows the error)"];
+  return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 
 const VERSIONS_SHOWN_MAX = 5;

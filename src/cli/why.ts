@@ -2,9 +2,10 @@
 // master's log still holds, because the allocator does the same again from the same state.
 import { Command } from "commander";
 import { parse } from "../allocator/index.ts";
+import { type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
 import { historyWords } from "../host/history-words.ts";
 import { stateBefore } from "../host/log-folder.ts";
-import { KEEPERS, needsText, type Waiter, waiterCalled } from "../host/waiters.ts";
+import { diagnosesCalled, KEEPERS, needsText, type Waiter, waiterCalled } from "../host/waiters.ts";
 import { whyText } from "../host/why-text.ts";
 import { asMillis, type Millis } from "../kernel/ids.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -13,11 +14,11 @@ import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../st
 import { answerTo } from "./agreement.ts";
 import { parseNeeds } from "./amounts.ts";
 import { mastersSetting } from "./common-settings.ts";
+import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
 import { lastIndexBy, MOMENT_FORMS, type Moment, parseMoment } from "./moments.ts";
 import { leaderJson, Refused } from "./operator-client.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
-import { waitingFor } from "./waiting-text.ts";
 
 const LEADER_PATIENCE_MS = 10_000;
 const KEEPER_NAMES: readonly string[] = Object.values(KEEPERS);
@@ -52,7 +53,7 @@ type Report = Readable<WhyReport>;
 
 export function whyCommand(): Command {
   const command = new Command("why")
-    .description("explain why a framework gets no offers, or what a task, a service or a job waits for")
+    .description("explain why a service, a job or a task is not running, or why a framework gets no offers")
     .argument("<framework-or-task>", "id or name of a framework, a task, a service or a job, or a role");
   return withSettings(command, settings).action(explain);
 }
@@ -61,44 +62,50 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
   if (subject.trim() === "")
     throw new Error("name a framework, a task or a role; tepui state shows what there is");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
-  const { reports, waiter } = await reportsOn(subject, flags.needs, source);
-  if (flags.json === true) printJson(reports);
-  else if (waiter !== null)
-    print([...waiterText(waiter, reports), "", ...inTurn(stillOf(reports).map(whyText))]);
-  else print(inTurn((await chosenOf(subject, stillOf(reports))).map(whyText)));
+  const diagnoses = await source.diagnoses(subject);
+  const reports = await reportsOn(subject, flags.needs, source, diagnoses[0]);
+  if (diagnoses.length === 0) {
+    if (flags.json === true) return printJson(reports);
+    return print(inTurn((await chosenOf(subject, stillOf(reports))).map(whyText)));
+  }
+  if (flags.json === true) return printJson(reports.map((report) => ({ ...report, diagnoses })));
+  for (const diagnosis of diagnoses)
+    print(
+      flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
+    );
+  // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
+  const wantsOffers =
+    flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
+  const shown = stillOf(reports).filter(
+    ({ framework }) => wantsOffers || !KEEPER_NAMES.includes(framework.name),
+  );
+  if (shown.length > 0) print(["", ...inTurn(shown.map(whyText))]);
 }
 
 /** A cluster at one moment. */
 interface Source {
   /** @throws Error if nothing is called so */
   reports(subject: string, needs: string | undefined): Promise<readonly Report[]>;
+  diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
   /** Null also where that is not to be known. */
   waiter(name: string): Promise<Waiter | null>;
 }
 
 /** What a service or a job waits for is no task yet: it is asked of the framework that keeps it. */
-async function reportsOn(subject: string, needs: string | undefined, source: Source) {
+async function reportsOn(
+  subject: string,
+  needs: string | undefined,
+  source: Source,
+  diagnosis: DiagnosisReport | undefined,
+): Promise<readonly Report[]> {
   const found = await source.reports(subject, needs).catch((error: Error) => error);
   if (found instanceof Error && !(found instanceof NothingCalled)) throw found;
   const isKept = ({ framework, task }: Report) => task !== null && KEEPER_NAMES.includes(framework.name);
   const waiter = found instanceof Error || found.every(isKept) ? await source.waiter(subject) : null;
-  if (waiter !== null)
-    return { waiter, reports: await source.reports(waiter.frameworkId, needs ?? needsText(waiter.needs)) };
-  if (found instanceof Error) throw found;
-  return { waiter, reports: found };
-}
-
-/** Also where all that is in its way belongs to the same framework. */
-function noRoom({ agents, wanted }: Report): readonly { readonly text: string }[] {
-  return agents.every(({ lacksFree }) => lacksFree !== "") ? [{ text: `no agent has ${wanted} free` }] : [];
-}
-
-function waiterText({ kind, name }: Waiter, reports: readonly Report[]): readonly string[] {
-  const [reason] = stillOf(reports).flatMap((report) => waitingFor(report) ?? noRoom(report));
-  const what = `${kind === "job" ? "Job" : "Service"} ${name} waits`;
-  return [
-    reason === undefined ? `${what}; tepui ${kind} show ${name} says more.` : `${what}: ${reason.text}.`,
-  ];
+  if (waiter !== null) return await source.reports(waiter.frameworkId, needs ?? needsText(waiter.needs));
+  if (!(found instanceof Error)) return found;
+  if (diagnosis === undefined) throw found;
+  return await source.reports(KEEPERS[diagnosis.kind], needs);
 }
 
 /** Of a framework with several tasks, what holds for itself is said once. */
@@ -148,6 +155,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
         throw new NothingCalled(`${error.message}; tepui state shows what there is`, { cause: error });
       }
     },
+    diagnoses: (name) => fetchDiagnoses(master, { search: name, ...then }),
     waiter: (name) =>
       ask(`history/waiting/${encodeURIComponent(name)}`, {}).then(
         (waiter) => waiter as Waiter,
@@ -168,6 +176,7 @@ async function logSource(dataDirectory: string, at: Moment | undefined): Promise
       const reports = found.flatMap((each) => why(state, now, each, wanted?.value ?? null) ?? []);
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
+    diagnoses: async (name) => diagnosesCalled(state, name),
     waiter: async (name) => waiterCalled(state, name),
   };
 }

@@ -1,5 +1,7 @@
 // Questions about the cluster at a moment, by name, and their answers as data.
+
 import { parse, type Resources } from "../allocator/index.ts";
+import { reportLines } from "../frameworks/diagnosis/text.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
@@ -7,6 +9,7 @@ import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../st
 import type { Historian, Moment, Sight } from "./historian.ts";
 import { EVENTS_ANSWERED_MAX, MARKS_ANSWERED_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
+import { diagnosesOf } from "./views/diagnoses.ts";
 import { find } from "./views/find.ts";
 import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
 import { jobDetail, jobRows } from "./views/jobs.ts";
@@ -18,7 +21,7 @@ import { roleRows } from "./views/roles.ts";
 import { type ListQuery, listed } from "./views/rows.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import { taskDetail, taskList } from "./views/tasks.ts";
-import { keptWaiter, needsText, waitingView } from "./views/waiting.ts";
+import { KEEPERS, keptWaiter, needsText, waitingView } from "./views/waiting.ts";
 import { readRules, whatifView } from "./whatif.ts";
 import { type AgentText, whyBrief } from "./why-brief.ts";
 
@@ -58,6 +61,7 @@ const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inf
   offers: (state, query) => listed(offerRows(state), query),
   services: (state, query, inflate) => listed(serviceRows(state, inflate), query),
   jobs: (state, query, inflate) => listed(jobRows(state, inflate), query),
+  diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnosesOf(state, search, inflate) }),
   maintenance: maintenanceView,
   waiting: (state, _query, inflate) => waitingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: find(state, search, inflate) }),
@@ -220,16 +224,31 @@ async function whyAt(
     const resources = wanted?.value ?? null;
     if (brief === "true") return briefsOn(state, now, subject, resources, words);
     const subjects = findSubjects(state, subject, words.namesTask(subject));
+    const diagnoses = diagnosesOf(state, subject, words.inflate);
     const reports = subjects.flatMap((each) => why(state, now, each, resources) ?? []);
-    return reports.map((report) => {
+    const shown = reports.map((report) => {
       const readable = JSON.parse(whyJson(report)) as Readable<WhyReport>;
       return { ...readable, text: words.whyText(readable) };
     });
+    return withDiagnoses(shown, diagnoses);
   });
   if (found === null) return { status: 404, value: "The log does not reach back so far" };
   return found.length === 0
     ? { status: 404, value: `No framework, task or role was called '${subject}' then` }
     : { status: 200, value: found };
+}
+
+/** The diagnosis replaces the text about the tasks of a service or a job; their other fields stay. */
+function withDiagnoses(reports: readonly Readable<WhyReport>[], diagnoses: ReturnType<typeof diagnosesOf>) {
+  if (diagnoses.length === 0) return reports;
+  const isOwn = ({ framework }: Readable<WhyReport>) =>
+    Object.values<string>(KEEPERS).includes(framework.name);
+  const [first, ...own] = reports.filter(isOwn);
+  return [
+    { ...first, diagnoses, text: diagnoses.flatMap(reportLines) },
+    ...own.map((report) => ({ ...report, text: [] })),
+    ...reports.filter((report) => !isOwn(report)),
+  ];
 }
 
 /** Of a service or a job that waits, the framework that keeps it is asked; `of` is its name then. */

@@ -5,4 +5,5 @@ export { Historian } from "./historian.ts";
 export { type News, NewsDesk } from "./news.ts";
 export { Shelf, type ShelvedStretch } from "./shelf.ts";
 export type { LoggedEntry } from "./stretch.ts";
+export { diagnosesOf } from "./views/diagnoses.ts";
 export { KEEPERS, keptWaiter, needsText, type Waiter } from "./views/waiting.ts";

@@ -1,5 +1,5 @@
 // Services and jobs that wait, for those who have a state at hand and no thread that follows the log.
-import { keptWaiter, type Waiter } from "../history/index.ts";
+import { diagnosesOf, keptWaiter, type Waiter } from "../history/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { historyWords } from "./history-words.ts";
 
@@ -7,4 +7,8 @@ export { KEEPERS, needsText, type Waiter } from "../history/index.ts";
 
 export function waiterCalled(state: ClusterState, name: string): Waiter | null {
   return keptWaiter(state, name, historyWords.inflate);
+}
+
+export function diagnosesCalled(state: ClusterState, name: string): ReturnType<typeof diagnosesOf> {
+  return diagnosesOf(state, name, historyWords.inflate);
 }

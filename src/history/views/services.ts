@@ -1,6 +1,11 @@
 // Services as rows, and one with its instances, versions and the deployments that touch it: from what they keep in their store.
+
+import { isTransient } from "../../frameworks/diagnosis/model.ts";
+import type { DiagnosisReport } from "../../frameworks/diagnosis/text.ts";
 import { grouped } from "../../kernel/grouped.ts";
+import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { serviceDiagnoser } from "./diagnoses.ts";
 import { type Inflate, keptIn } from "./kept.ts";
 
 const STORE = "marathon";
@@ -56,14 +61,23 @@ export type ServiceRow = ReturnType<typeof serviceRow>;
 
 /** Not placed yet: they wait for an offer. */
 const WAITING = "Scheduled";
+/** Causes that the instance counts do not reveal, or would present as a wait for resources. */
+const FAILING: ReadonlySet<string | undefined> = new Set([
+  "crash-loop",
+  "image-pull",
+  "launch-failure",
+  "agent-unreachable",
+  "volume-agent-absent",
+]);
 
 export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
   const specs = new Map(keptIn<Spec>(state, STORE, "spec/", inflate));
   const instances = instancesBySpec(state, inflate);
   const deployments = [...keptIn<Deployment>(state, STORE, "deployment/", inflate)].map(([, each]) => each);
+  const diagnose = serviceDiagnoser(state, inflate);
   for (const [id, version] of keptIn<string>(state, STORE, "wanted/", inflate)) {
     const spec = specs.get(`${id}@${version}`);
-    if (spec !== undefined) yield serviceRow(spec, instances.get(id) ?? [], deployments);
+    if (spec !== undefined) yield serviceRow(spec, instances.get(id) ?? [], deployments, diagnose(id));
   }
 }
 
@@ -76,7 +90,9 @@ function serviceRow(
   { kind, definition }: Spec,
   instances: readonly Instance[],
   deployments: readonly Deployment[],
+  diagnosis: DiagnosisReport | undefined,
 ) {
+  const cause = diagnosis?.causes.find((each) => !isTransient(each));
   const live = instances.filter(({ goal }) => goal === "Running");
   const running = live.filter(({ condition }) => condition === "Running");
   const unhealthy = running.filter(isUnhealthy).length;
@@ -88,9 +104,12 @@ function serviceRow(
     id: definition.id,
     kind,
     runs: runsOf(definition),
-    state: stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
+    state: FAILING.has(cause?.kind)
+      ? "failing"
+      : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
+    cause: cause?.label ?? null,
     wanted,
-    running: running.length,
+    running: diagnosis?.running ?? running.length,
     waiting,
     unhealthy,
     ...needsOf(definition),
@@ -186,7 +205,7 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   return {
     ...row,
     frameworkId: frameworkId ?? null,
-    instances: instanceRows(instances),
+    instances: instanceRows(instances.map((each) => withAgentState(state, each))),
     notShown: Math.max(0, instances.length - INSTANCES_SHOWN_MAX),
     deployments: [...keptIn<Deployment>(state, STORE, "deployment/", inflate)]
       .filter(([, deployment]) => touches(deployment, id))
@@ -196,6 +215,15 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
       .reverse(),
     lastFailure: failure?.[1] ?? null,
   };
+}
+
+/** The scheduler learns of a lost agent later than the master does; until then its record of the instance is stale. */
+function withAgentState({ agents }: ClusterState, instance: Instance): Instance {
+  const { place, condition, tasks } = instance;
+  if (place === undefined || condition === WAITING) return instance;
+  if (agents.get(asId(place.agentId))?.connection.kind === "connected") return instance;
+  const unchecked = Object.entries(tasks).map(([name, { health: _, ...task }]) => [name, task]);
+  return { ...instance, condition: "Unreachable", tasks: Object.fromEntries(unchecked) };
 }
 
 function instanceRow(instance: Instance) {

@@ -1,6 +1,9 @@
 // Who waits for room, what for, and whether any agent has so much: the first half of every answer to "why does it wait?".
+
 import { type Minimum, scalarOf } from "../../allocator/index.ts";
+import { causeLine } from "../../frameworks/diagnosis/text.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
+import { diagnosesOf } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import type { Inflate } from "./kept.ts";
 import { serviceRows } from "./services.ts";
@@ -42,8 +45,17 @@ export function waitingView(state: ClusterState, inflate: Inflate) {
   const all = [...waiters(state, inflate)];
   const rows: readonly Waiting[] = all
     .slice(0, SHOWN_MAX)
-    .map((each) => ({ ...each, room: roomFor(state, each.needs) }));
+    .map((each) => ({ ...each, room: roomFor(state, each.needs), causes: causesOf(state, each, inflate) }));
   return { total: all.length, rows };
+}
+
+function causesOf(state: ClusterState, { kind, name }: Waiter, inflate: Inflate): readonly string[] {
+  if (kind === "framework") return [];
+  return (
+    diagnosesOf(state, name, inflate)
+      .find((each) => each.kind === kind)
+      ?.causes.map(causeLine) ?? []
+  );
 }
 
 /** The service or job of that name, if it waits: it has no task yet by which it could be found. Services begin with a slash. */

@@ -41,13 +41,15 @@ test("tepui why knows a service and a job that wait by their names, before they 
   expect((await service("run", "--name", "huge", "--cpus", "50", "-d", "--", "true")).code).toBe(0);
   await tepui(["job", "run", "--master", api, "--name", "heavy", "--mem", "9999", "-d", "--", "true"]);
   const first = async (...words: readonly string[]) =>
-    (await tepui(["why", "--master", api, ...words])).stdout.split("\n")[0];
-  const reason = "Service /huge waits: no agent has 50 CPUs; the largest has 4.";
+    (await tepui(["why", "--master", api, ...words])).stdout.split("\n")[1];
+  const reason = "  insufficient resources: no agent has 50 CPUs; the largest has 4";
   await eventually("the service to wait", async () => (await first("huge")) === reason);
   expect(await first("/huge", "--data-dir", join(cluster.dataDirectory, name))).toBe(reason);
-  expect(await first("heavy")).toBe("Job heavy waits: no agent has 9999 MB of memory; the largest has 1024.");
+  expect(await first("heavy")).toBe(
+    "  insufficient resources: no agent has 9999 MB of memory; the largest has 1024",
+  );
   await service("run", "--name", "many", "--cpus", "3", "-n", "2", "-d", "--", "sleep 1000");
-  const full = "Service /many waits: no agent has cpus:3; mem:128 free.";
+  const full = "  insufficient resources: no agent has 3 CPUs free; the most is 1";
   await eventually("one of two to wait", async () => (await first("many")) === full);
   await service("rm", "many");
   const onPage = await getJson(`http://${api}/tepui/v1/history/why?subject=huge&brief=true`);

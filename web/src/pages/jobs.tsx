@@ -1,10 +1,12 @@
 // Jobs: what runs and ends, when, and how it went. One of them with its runs.
+
 import { useView } from "../api.ts";
 import { amount, day, memory, moment, number, span } from "../format.ts";
 import { Link } from "../link.tsx";
 import { Facts, Loading, Problem, State } from "../parts.tsx";
 import { usePlace } from "../place.ts";
 import { type Column, Table } from "../table.tsx";
+import { Causes } from "./diagnosis.tsx";
 import { JobOrders } from "./service-orders.tsx";
 
 interface JobRow {
@@ -101,14 +103,7 @@ export function JobPage({ id }: { readonly id: string }) {
         {at === "" && <JobOrders id={id} running={running} />}
       </header>
       <Problem error={error} />
-      {state === "waiting" && (
-        <p className="notice">
-          A run waits for room.{" "}
-          <Link page="why/jobs" query={{ needs: `cpus:${cpus};mem:${mem}`, of: id }}>
-            Why?
-          </Link>
-        </p>
-      )}
+      <Causes name={id} frameworkId={frameworkId} />
       <div className="cards">
         <article>
           <h2>What it runs</h2>

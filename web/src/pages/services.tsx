@@ -1,10 +1,12 @@
 // Services: what shall run and what does. One of them with its instances, the change that is under way, and its versions.
+
 import { useView } from "../api.ts";
 import { amount, clock, day, memory, moment, number } from "../format.ts";
 import { Link } from "../link.tsx";
 import { Facts, Loading, Meter, Problem, State } from "../parts.tsx";
 import { usePlace } from "../place.ts";
 import { type Column, Table } from "../table.tsx";
+import { Causes } from "./diagnosis.tsx";
 import { ServiceOrders, UseVersion } from "./service-orders.tsx";
 
 interface ServiceRow {
@@ -12,6 +14,7 @@ interface ServiceRow {
   readonly kind: "app" | "pod";
   readonly runs: string;
   readonly state: string;
+  readonly cause: string | null;
   readonly wanted: number;
   readonly running: number;
   readonly waiting: number;
@@ -29,7 +32,7 @@ const SERVICES: readonly Column<ServiceRow>[] = [
     width: 1.6,
     show: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
-  { field: "state", title: "State", show: ({ state }) => <State name={state} /> },
+  { field: "state", title: "State", width: 1.4, show: ({ state, cause }) => <State name={cause ?? state} /> },
   { field: "running", title: "Instances", show: (row) => <Instances row={row} /> },
   {
     field: "runs",
@@ -82,7 +85,7 @@ export function ServicesPage() {
       columns={SERVICES}
       keyOf={({ id }) => id}
       sort="id"
-      states={["waiting", "deploying", "unhealthy"]}
+      states={["failing", "waiting", "deploying", "unhealthy"]}
       none={
         <>
           Nothing is kept running yet. <code>npx tepui service run --name site --image nginx -p 80</code>{" "}
@@ -138,26 +141,19 @@ export function ServicePage({ id }: { readonly id: string }) {
   const { at } = usePlace();
   const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`, { at }, at === "");
   if (data === null) return <Loading error={error} />;
-  const { state, waiting, deployments, lastFailure, cpus, mem } = data;
+  const { state, cause, deployments, lastFailure, cpus, mem } = data;
   return (
     <section>
       <header className="one-head">
         <h1>{id.slice(1)}</h1>
-        <State name={state} />
+        <State name={cause ?? state} />
         {at === "" && <ServiceOrders service={data} />}
       </header>
       <Problem error={error} />
       {deployments.map((each) => (
         <InProgress key={each.id} deployment={each} />
       ))}
-      {waiting > 0 && (
-        <p className="notice">
-          {waiting === 1 ? "One instance waits" : `${number(waiting)} instances wait`} for room.{" "}
-          <Link page="why/marathon" query={{ needs: `cpus:${cpus};mem:${mem}`, of: id.slice(1) }}>
-            Why?
-          </Link>
-        </p>
-      )}
+      <Causes name={id} frameworkId={data.frameworkId} />
       <div className="cards">
         <article>
           <h2>What shall run</h2>
@@ -172,9 +168,9 @@ export function ServicePage({ id }: { readonly id: string }) {
           />
         </article>
         <article>
-          <h2>Last failure</h2>
+          <h2>Last task failure</h2>
           {lastFailure === null ? (
-            <p className="aside">None that is known.</p>
+            <p className="aside">No task has exited or been killed.</p>
           ) : (
             <>
               <p>

@@ -15,6 +15,8 @@ interface WaitingRow {
   readonly frameworkId: string;
   readonly needs: Readonly<Record<string, number>>;
   readonly room: Room;
+  /** The diagnosis of a service or a job. */
+  readonly causes: readonly string[];
 }
 
 export function WaitingRows({ rows }: { readonly rows: readonly WaitingRow[] }) {
@@ -24,15 +26,15 @@ export function WaitingRows({ rows }: { readonly rows: readonly WaitingRow[] }) 
         const { kind, id, name, frameworkId, needs, room } = row;
         const isOwn = kind === "framework";
         const words = Object.entries(needs).map(([each, value]) => `${each}:${value}`);
-        const query = isOwn ? {} : { needs: words.join(";"), of: name.replace(/^\//, "") };
+        const page = isOwn ? `why/${encodeURIComponent(frameworkId)}` : `${kind}s/${encodeURIComponent(id)}`;
         return (
           <li key={`${kind} ${id}`}>
             <div>
               <strong>{name.replace(/^\//, "")}</strong>{" "}
               <span className="aside">{amounts(needs) || kind}</span>
-              <p>{roomText(room, words.length > 0)}</p>
+              <p>{isOwn ? roomText(room, words.length > 0) : row.causes.join("; ")}</p>
             </div>
-            <Link page={`why/${encodeURIComponent(frameworkId)}`} query={query} className="button">
+            <Link page={page} className="button">
               Why?<span className="unseen"> About {name}</span>
             </Link>
           </li>

@@ -1,10 +1,12 @@
 // Why something waits: what it needs against what there is, the allocator's own reasons, and what other rules would change.
+
 import { type FormEvent, useState } from "react";
 import { useView } from "../api.ts";
 import { amount, amounts, bare, number, percent, resourceName, stateName } from "../format.ts";
 import { Link } from "../link.tsx";
 import { Loading, Meter, Problem, type Room, roomText, State } from "../parts.tsx";
 import { go, usePlace } from "../place.ts";
+import type { Diagnosis } from "./diagnosis.tsx";
 import { type Waiting, WaitingRows } from "./waiting.tsx";
 import { WhatIf } from "./whatif.tsx";
 
@@ -123,6 +125,23 @@ interface ReportsProps {
 
 function Reports({ subject, needs, of, at }: ReportsProps) {
   const { data, error } = useView<Report[]>("why", { subject, needs, at, brief: "true" }, at === "");
+  const diagnosed = useView<{ diagnoses: readonly Diagnosis[] }>(
+    "diagnoses",
+    { search: subject, at },
+    at === "",
+  );
+  const diagnoses = diagnosed.data?.diagnoses ?? [];
+  if (diagnoses.length > 0)
+    return diagnoses.map(({ summary, causes }) => (
+      <div className="report" key={summary}>
+        <h1>{summary}</h1>
+        {causes.map(({ kind, label, text }) => (
+          <p className="answer" key={kind}>
+            {label}: {text}
+          </p>
+        ))}
+      </div>
+    ));
   if (data === null) return <Loading error={error} />;
   return (
     <>

@@ -1,9 +1,11 @@
 // What fails is started again more and more slowly. A new configuration begins anew, and so does what has not failed for long.
+
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { type Core, keep, specOf } from "./core.ts";
 import { wantOffers } from "./demand.ts";
 import { type Aim, aimOf } from "./deployments.ts";
+import { noteRecovery } from "./failures.ts";
 import { backoffOf, configOf } from "./spec.ts";
 
 /** An instance has ended by itself. */
@@ -21,8 +23,9 @@ export function delayLaunches(core: Core, instance: Instance): void {
   keep(core, { kind: "delay", id: instance.specId, value: delay });
 }
 
-/** The delay of a configuration ends when another takes its place. */
+/** The delay of a configuration ends when another takes its place; its failure streak ends when it is stable again. */
 export function endOldDelay(core: Core, specId: PathId, aim: Aim): void {
+  noteRecovery(core, specId);
   const delay = core.book.delays.get(specId);
   if (delay === undefined) return;
   const spec = core.book.versions.get(specId)?.get(delay.specVersion);

@@ -1,8 +1,10 @@
 // What health and readiness checks say, whoever makes them. Only a change of mind is worth an entry in the store.
+
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { Health, Instance, InstanceTask } from "../model.ts";
 import { isMadeByAgent } from "../placement/checks.ts";
 import { type Core, specOf, tell } from "./core.ts";
+import { recordFailure } from "./failures.ts";
 import { endInstance, noteInstance, putInstance } from "./instances.ts";
 import { healthChecksOf } from "./spec.ts";
 import { findTask } from "./tasks.ts";
@@ -131,5 +133,6 @@ function giveUp(core: Core, instance: Instance, task: InstanceTask, { cause = ""
     host: instance.place?.host ?? "",
     slaveId: instance.place?.agentId ?? null,
   });
+  recordFailure(core, instance, { taskId: task.id, state: "TASK_KILLED", message: cause });
   endInstance(core, instance, "Running");
 }

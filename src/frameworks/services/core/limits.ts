@@ -54,3 +54,8 @@ export const LITTER_MS_MAX = 300_000;
 
 /** Longest sleep: timers of some clocks end at once beyond 2^31 ms. Waking up early is harmless. */
 export const TIMER_MS_MAX = 86_400_000;
+
+/** A crash loop is over when the restarted instance has run this many times as long as the crashed one, within these bounds. */
+export const STABLE_UPTIME_FACTOR = 3;
+export const STABLE_MS_MIN = 30_000;
+export const STABLE_MS_MAX = 600_000;

@@ -1,10 +1,12 @@
 // What agents and masters say of tasks. An update says how things are and may come twice, late, or of a task that was given up; a
 // task that runs and that nobody here knows is ended.
+
 import type { NetworkInfo, TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpOf } from "../model.ts";
 import { delayLaunches } from "./backoff.ts";
-import { act, type Core, keep, tell } from "./core.ts";
+import { act, type Core, tell } from "./core.ts";
+import { recordFailure } from "./failures.ts";
 import { tellHealth, withHealth } from "./health.ts";
 import { endInstance, hasVolumes, isAtRest, putInstance, removeInstance, rest } from "./instances.ts";
 import { noteDrain } from "./leaving.ts";
@@ -150,7 +152,7 @@ function ended(core: Core, instance: Instance, condition: Condition, status: Tas
   const wasAsked = instance.condition === "Killing";
   if (!wasAsked && COUNTED.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
     delayLaunches(core, instance);
-  if (condition !== "Finished" && condition !== "Killed") noteFailure(core, instance, status);
+  noteFailure(core, instance, condition, status);
   const tasks = Object.fromEntries(
     Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [
       name,
@@ -163,19 +165,16 @@ function ended(core: Core, instance: Instance, condition: Condition, status: Tas
   else rest(core, { ...instance, tasks }, condition);
 }
 
-function noteFailure(core: Core, instance: Instance, { task_id, state, message = "" }: TaskStatus): void {
-  const { specId, specVersion, place } = instance;
-  const failure = {
-    taskId: task_id.value,
-    agentId: place?.agentId ?? "",
-    host: place?.host ?? "",
-    state,
-    message,
-    specVersion,
-    at: core.nowMs,
-  };
-  core.book.lastFailures.set(specId, failure);
-  keep(core, { kind: "failure", id: specId, value: failure });
+function noteFailure(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+  const { task_id, state, message = "", healthy } = status;
+  const wasAsked = instance.condition === "Killing";
+  const isUnhealthy = state === "TASK_KILLED" && healthy === false;
+  const isOrderly = condition === "Finished" || condition === "Killed";
+  if (isOrderly && (wasAsked || (state !== "TASK_FINISHED" && !isUnhealthy))) return;
+  const taskId = task_id.value;
+  // The agent reported the result of the health check in the previous status.
+  const previous = findTask(core, taskId)?.task.message;
+  recordFailure(core, instance, { taskId, state, message: isUnhealthy ? (previous ?? message) : message });
 }
 
 function tellStatus(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {

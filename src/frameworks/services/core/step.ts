@@ -101,7 +101,7 @@ function onTime(core: Core): void {
       const spec = core.book.specs.get(due);
       if (spec !== undefined) wantOffers(core, spec);
     } else if ((rollbackAt(deployment) ?? Number.POSITIVE_INFINITY) <= core.nowMs) {
-      const reasons = whyUnfinished(snapshotOf(core), deployment, core.nowMs);
+      const reasons = whyUnfinished(snapshotOf(core), deployment);
       const reason = `It did not end in time, and what ran before is wanted again. ${reasons.join(". ")}`;
       cancelDeployment(core, due, false, reason);
     }

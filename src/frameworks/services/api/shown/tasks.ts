@@ -99,7 +99,9 @@ function shownHealth(instanceId: string, health: Health): object {
   };
 }
 
-export function shownFailure(appId: string, failure: TaskFailure): object {
+/** An exit with status 0 counts towards a crash loop, but Marathon does not report it as a failure. */
+export function shownFailure(appId: string, failure: TaskFailure): object | undefined {
+  if (failure.state === "TASK_FINISHED") return undefined;
   return {
     appId,
     host: failure.host,

@@ -418,8 +418,7 @@ describe("a deployment", () => {
     await world.clock.advance(11 * SECOND);
     expect(definitionOf(world).cpus).toBe(0.1);
     await world.settle();
-    const reason =
-      "/web: 0 of 1 new instances run; 1 waits for a better offer: of 3 offers 3 have too few CPUs";
+    const reason = "/web: offers declined: InsufficientCpus (3 of 3)";
     expect(world.events).toContainEqual(
       expect.objectContaining({ eventType: "deployment_failed", reason: expect.stringContaining(reason) }),
     );

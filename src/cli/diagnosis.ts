@@ -1,0 +1,56 @@
+// Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
+import { causeLine, type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
+import { clusterTasks } from "./cluster-tasks.ts";
+import { leaderJson } from "./operator-client.ts";
+import { bytesFrom, sizeOf } from "./sandbox-file.ts";
+
+const STDERR_BYTES_MAX = 2_048;
+const STDERR_LINES_MAX = 5;
+
+/**
+ * Empty if the masters are too old or deny the request: commands then show everything else.
+ * @param query `search` names a service or a job; without it, all services that have a cause
+ */
+export async function fetchDiagnoses(
+  masters: readonly string[],
+  query: Readonly<Record<string, string>> = {},
+): Promise<readonly DiagnosisReport[]> {
+  const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}`;
+  const response = await leaderJson(path, { masters, deadlineMs: performance.now() }).catch(() => undefined);
+  return (response as { readonly diagnoses: readonly DiagnosisReport[] } | undefined)?.diagnoses ?? [];
+}
+
+/** The causes on one line, for progress messages; undefined if there is none. */
+export async function causesLine(
+  masters: readonly string[],
+  kind: DiagnosisReport["kind"],
+  name: string,
+): Promise<string | undefined> {
+  const diagnosis = (await fetchDiagnoses(masters, { search: name })).find((each) => each.kind === kind);
+  return diagnosis?.causes.map(causeLine).join("; ") || undefined;
+}
+
+export async function linesWithStderr(
+  diagnosis: DiagnosisReport,
+  masters: readonly string[],
+): Promise<readonly string[]> {
+  const crash = diagnosis.causes.find(({ kind }) => kind === "crash-loop");
+  if (crash?.kind !== "crash-loop") return reportLines(diagnosis);
+  const stderr = await stderrOf(crash.task.id, masters).then(
+    (lines) =>
+      lines.length === 0 ? ["  stderr is empty"] : ["  stderr:", ...lines.map((line) => `    ${line}`)],
+    (error: Error) => [`  stderr is unavailable: ${error.message}`],
+  );
+  return [...reportLines(diagnosis), ...stderr];
+}
+
+async function stderrOf(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
+  const tasks = await clusterTasks({ masters, deadlineMs: performance.now() });
+  const task = tasks.find(({ id }) => id === taskId);
+  if (task === undefined || task.agent.address === null) throw new Error("the task or its agent is gone");
+  const sandbox = { agent: task.agent.address, path: task.sandbox };
+  const size = await sizeOf(sandbox, "stderr");
+  if (size === 0) return [];
+  const bytes = await bytesFrom(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
+  return Buffer.from(bytes).toString("utf8").trimEnd().split(/\r?\n/).slice(-STDERR_LINES_MAX);
+}

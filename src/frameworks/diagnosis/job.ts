@@ -1,0 +1,55 @@
+// Diagnoses the active runs of a job, with the same causes as a service.
+import type { Run, Task } from "../jobs/core/model.ts";
+import type { Work } from "../jobs/definitions/types.ts";
+import { failureCause } from "./failure.ts";
+import { type Cause, type Diagnosis, relevant } from "./model.ts";
+import type { Requirements } from "./placement.ts";
+import type { Environment } from "./service.ts";
+
+export interface ActiveRun {
+  readonly run: Run;
+  readonly tasks: readonly Task[];
+}
+
+export function diagnoseJob(name: string, runs: readonly ActiveRun[], environment: Environment): Diagnosis {
+  const running = runs
+    .flatMap(({ tasks }) => tasks)
+    .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
+  const causes = runs.flatMap((each) => [
+    ...each.tasks.flatMap((task) => taskCauses(each.run, task, environment)),
+    ...(isPending(each) ? environment.placement(requirementsOf(each.run.work)) : []),
+  ]);
+  return { kind: "job", name, wanted: null, running, causes: relevant(causes) };
+}
+
+function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {
+  const { phase, state, message = "", agentId, host, index, attempt } = task;
+  const id = `${run.jobId}_${run.id}.${index}.${attempt}`;
+  const agent = phase === "live" ? absence(task) : null;
+  if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
+  if (phase !== "waiting" || (state !== "TASK_FAILED" && state !== "TASK_ERROR")) return [];
+  const details = { restarts: attempt - 1, nextAttemptAt: task.retryAt ?? null, task: { id, agentId, host } };
+  return [failureCause({ state, message }, details)];
+}
+
+function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
+  const live = tasks.filter(({ phase }) => phase === "live").length;
+  if (stopping !== undefined || live >= (work.parallel ?? work.instances)) return false;
+  return tasks.length < work.instances || tasks.some(({ phase }) => phase === "waiting");
+}
+
+function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement }: Work): Requirements {
+  return {
+    role,
+    acceptedRoles: [],
+    scalars: { cpus, mem, disk, gpus },
+    ports: [],
+    constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
+      attribute,
+      operator,
+      value,
+    ]),
+    neighbours: [],
+    avoidsGpus: false,
+  };
+}

@@ -1,0 +1,83 @@
+// The result of diagnosing a service or a job: the causes that keep it from running as defined. Times are wall-clock milliseconds.
+
+export interface Diagnosis {
+  readonly kind: "service" | "job";
+  readonly name: string;
+  /** Null for jobs, and for services that run on every agent. */
+  readonly wanted: number | null;
+  /** Running on connected agents. */
+  readonly running: number;
+  /** The most specific cause first; empty if nothing is wrong. */
+  readonly causes: readonly Cause[];
+}
+
+export type Cause = FailureCause | InstanceCause | PlacementCause;
+
+/** Tasks end or cannot be launched, and are restarted. */
+export interface FailureCause {
+  readonly kind: "crash-loop" | "image-pull" | "launch-failure";
+  readonly message: string;
+  /** Null unless the command exited by itself. */
+  readonly exitCode: number | null;
+  readonly restarts: number;
+  /** Null while a new attempt is under way. */
+  readonly nextAttemptAt: number | null;
+  /** The last task that failed. Its stderr is on its agent. */
+  readonly task: { readonly id: string; readonly agentId: string; readonly host: string };
+}
+
+export type InstanceCause =
+  | {
+      readonly kind: "health-check";
+      readonly check: string;
+      /** Null during the grace period, when failures are not recorded. */
+      readonly message: string | null;
+      readonly restarts: number;
+    }
+  | { readonly kind: "readiness-check"; readonly check: string }
+  | {
+      readonly kind: "agent-unreachable" | "volume-agent-absent";
+      readonly agent: AbsentAgent;
+      /** Tasks on absent agents: their last reported state and health are stale. */
+      readonly taskIds: readonly string[];
+    }
+  | { readonly kind: "starting"; readonly count: number };
+
+export type PlacementCause =
+  | { readonly kind: "quota"; readonly resource: string; readonly needed: number; readonly quota: QuotaBound }
+  | { readonly kind: "constraint"; readonly constraint: string }
+  | { readonly kind: "port"; readonly port: number | null; readonly isInUse: boolean }
+  | {
+      readonly kind: "insufficient-resources";
+      readonly resource: string;
+      readonly needed: number;
+      /** The most on one eligible agent: its capacity if `isTooLarge`, otherwise its free amount. */
+      readonly available: number;
+      readonly isTooLarge: boolean;
+    }
+  | { readonly kind: "agent-excluded"; readonly host: string; readonly reason: string }
+  | { readonly kind: "offers-declined"; readonly reasons: readonly string[] }
+  | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };
+
+export type QuotaBound =
+  | { readonly kind: "limit"; readonly role: string; readonly limit: number; readonly consumed: number }
+  | { readonly kind: "guarantee"; readonly roles: readonly string[] };
+
+export interface AbsentAgent {
+  readonly id: string;
+  readonly host: string;
+  readonly state: "disconnected" | "unreachable" | "removed";
+  readonly since: number | null;
+}
+
+/** Normal phases of a launch, which are no problem in themselves. */
+export function isTransient({ kind }: Cause): boolean {
+  return kind === "starting" || kind === "waiting-for-offer";
+}
+
+/** Drops duplicates, and transient causes if there is a real one. */
+export function relevant(causes: readonly Cause[]): readonly Cause[] {
+  const real = causes.filter((cause) => !isTransient(cause));
+  const shown = real.length > 0 ? real : causes;
+  return shown.filter(({ kind }, at) => shown.findIndex((other) => other.kind === kind) === at);
+}

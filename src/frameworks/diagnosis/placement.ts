@@ -1,0 +1,149 @@
+// Finds out why a task has no agent, by narrowing the agents down with one requirement after another.
+import type { Resource } from "../../contract/types.ts";
+import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
+import type { Instance, Place } from "../services/model.ts";
+import { Constraints } from "../services/placement/constraints.ts";
+import { isIn } from "../services/placement/port-ranges.ts";
+import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
+import type { AbsentAgent, Cause, QuotaBound } from "./model.ts";
+
+/** The cluster as the diagnosis sees it. */
+export interface ClusterView {
+  agents(): readonly AgentView[];
+  /** Null if the agent is connected. */
+  absence(place: Pick<Place, "agentId" | "host">): AbsentAgent | null;
+  /** Null if the quotas allow the role that amount on top of what it uses. */
+  quotaBound(role: string, resource: string, amount: number): QuotaBound | null;
+  readonly isSchedulerConnected: boolean;
+}
+
+export interface AgentView {
+  readonly place: Place;
+  readonly total: readonly Resource[];
+  /** Includes resources in outstanding offers. */
+  readonly free: readonly Resource[];
+  /** Why a connected agent is not offered, such as "draining"; null if it is. */
+  readonly exclusion: string | null;
+  readonly isRemote: boolean;
+}
+
+export interface Requirements {
+  readonly role: string;
+  readonly acceptedRoles: readonly string[];
+  readonly scalars: Readonly<Record<string, number>>;
+  /** 0 stands for any port. */
+  readonly ports: readonly number[];
+  readonly constraints: readonly AppConstraint[];
+  /** The placed instances that constraints compare with. */
+  readonly neighbours: readonly Instance[];
+  /** Agents with GPUs are left to tasks that need them. */
+  readonly avoidsGpus: boolean;
+  /** An instance with persistent volumes can only run on the agent that has them. */
+  readonly resident?: { readonly instanceId: string; readonly place: Place };
+}
+
+export function placementCauses(needs: Requirements, cluster: ClusterView): readonly Cause[] {
+  if (!cluster.isSchedulerConnected) return [{ kind: "scheduler-disconnected" }];
+  const home = needs.resident?.place;
+  const absent = home === undefined ? null : cluster.absence(home);
+  if (absent !== null) return [{ kind: "volume-agent-absent", agent: absent, taskIds: [] }];
+  const all = cluster.agents().filter(({ place }) => home === undefined || place.agentId === home.agentId);
+  if (all.length === 0) return [{ kind: "no-agents" }];
+  const matching = meetingConstraints(all, needs);
+  if ("kind" in matching) return [matching];
+  const eligible = fitting(matching, needs, "total");
+  if ("kind" in eligible) return [eligible];
+  // The resources of a resident instance are reserved, so its quota is already charged for them.
+  const quota = home === undefined ? quotaCause(needs, cluster) : undefined;
+  return quota?.quota.kind === "limit" ? [quota] : amongEligible(eligible, needs, cluster, quota);
+}
+
+function amongEligible(
+  eligible: readonly AgentView[],
+  needs: Requirements,
+  cluster: ClusterView,
+  guarantee: Cause | undefined,
+): readonly Cause[] {
+  const obstacles = eligible.map((agent) => obstacleOf(agent, needs, cluster));
+  const offered = eligible.filter((_, at) => obstacles[at] === undefined);
+  const others = obstacles.filter((cause) => cause !== undefined);
+  if (offered.length === 0) return others;
+  const free = fitting(offered, needs, "free");
+  return "kind" in free ? [free, ...others] : [guarantee ?? { kind: "waiting-for-offer" }];
+}
+
+function obstacleOf(agent: AgentView, needs: Requirements, cluster: ClusterView): Cause | undefined {
+  const absent = cluster.absence(agent.place);
+  if (absent !== null) return { kind: "agent-unreachable", agent: absent, taskIds: [] };
+  const hasGpus = needs.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
+  const reason = agent.exclusion ?? (hasGpus ? "reserved for tasks that use its GPUs" : null);
+  return reason === null ? undefined : { kind: "agent-excluded", host: agent.place.host, reason };
+}
+
+function meetingConstraints(all: readonly AgentView[], needs: Requirements): readonly AgentView[] | Cause {
+  const allowsRemote = needs.constraints.some(([field]) => field === "@region");
+  let agents = all.filter(({ isRemote }) => allowsRemote || !isRemote);
+  if (agents.length === 0)
+    return { kind: "constraint", constraint: "@region (default: the masters' region)" };
+  const checker = new Constraints();
+  const neighbours = { instances: needs.neighbours, since: "" };
+  for (const constraint of needs.constraints) {
+    // The scheduler's own evaluator; it reads no other field of the definition.
+    const definition = { constraints: [constraint] } as unknown as AppDefinition;
+    agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, neighbours));
+    if (agents.length === 0) return { kind: "constraint", constraint: constraint.join(" ").trim() };
+  }
+  return agents;
+}
+
+/** The agents that have everything, or the first requirement that none of them meets. */
+function fitting(
+  all: readonly AgentView[],
+  needs: Requirements,
+  part: "total" | "free",
+): readonly AgentView[] | Cause {
+  let left = all.map((agent) => ({ agent, usable: agent[part].filter((r) => isUsable(r, needs, part)) }));
+  for (const [resource, needed] of Object.entries(needs.scalars)) {
+    const available = left.reduce((most, { usable }) => Math.max(most, amountOf(usable, resource)), 0);
+    left = left.filter(({ usable }) => amountOf(usable, resource) >= needed);
+    if (left.length === 0)
+      return { kind: "insufficient-resources", resource, needed, available, isTooLarge: part === "total" };
+  }
+  for (const port of needs.ports) {
+    left = left.filter(({ usable }) => hasPort(usable, port, needs.ports.length));
+    if (left.length === 0) return { kind: "port", port: port || null, isInUse: part === "free" };
+  }
+  return left.map(({ agent }) => agent);
+}
+
+function isUsable(resource: Resource, needs: Requirements, part: "total" | "free"): boolean {
+  if ((resource.disk?.persistence ?? resource.shared ?? resource.revocable) !== undefined) return false;
+  const owner = ownerOf(resource)?.instanceId;
+  if (owner !== undefined && part === "free") return owner === needs.resident?.instanceId;
+  const role = roleOf(resource);
+  const accepted = needs.acceptedRoles.length === 0 ? [UNRESERVED, needs.role] : needs.acceptedRoles;
+  return accepted.includes(role) && (role === UNRESERVED || `${needs.role}/`.startsWith(`${role}/`));
+}
+
+function amountOf(resources: readonly Resource[], name: string): number {
+  return rounded(resources.reduce((sum, r) => sum + (r.name === name ? (r.scalar?.value ?? 0) : 0), 0));
+}
+
+/** Masters count in thousandths. */
+export function rounded(amount: number): number {
+  return Math.round(amount * 1_000) / 1_000;
+}
+
+function hasPort(resources: readonly Resource[], port: number, count: number): boolean {
+  const ranges = resources.flatMap(({ name, ranges }) => (name === "ports" ? (ranges?.range ?? []) : []));
+  if (port !== 0) return isIn(ranges, port);
+  return ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0) >= count;
+}
+
+function quotaCause({ role, scalars }: Requirements, cluster: ClusterView) {
+  const causes = Object.entries(scalars).flatMap(([resource, needed]) => {
+    const quota = needed === 0 ? null : cluster.quotaBound(role, resource, needed);
+    return quota === null ? [] : [{ kind: "quota", resource, needed, quota } as const];
+  });
+  return causes.find(({ quota }) => quota.kind === "limit") ?? causes[0];
+}

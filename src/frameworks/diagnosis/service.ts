@@ -1,0 +1,168 @@
+// Diagnoses a service from what its scheduler persists. The caller supplies what only the cluster's state can tell.
+import type { RecordedFailure } from "../services/core/failures.ts";
+import { isServing } from "../services/core/serving.ts";
+import { configOf, countOf, hasHealthChecks, healthChecksOf, isOnEveryAgent } from "../services/core/spec.ts";
+import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
+import { needsOf } from "../services/placement/needs.ts";
+import { portsOf } from "../services/placement/spec-ports.ts";
+import { volumesOf } from "../services/placement/volumes.ts";
+import { failureCause } from "./failure.ts";
+import { type Cause, type Diagnosis, relevant } from "./model.ts";
+import { type ClusterView, type Requirements, rounded } from "./placement.ts";
+
+export interface ServiceRecords {
+  readonly spec: RunSpec;
+  readonly specAt: (version: string) => RunSpec | undefined;
+  readonly instances: readonly Instance[];
+  readonly deployment: Pick<Deployment, "steps" | "step"> | undefined;
+  readonly failure: RecordedFailure | undefined;
+  readonly delay: Delay | undefined;
+}
+
+export interface Environment {
+  readonly absence: ClusterView["absence"];
+  readonly placement: (needs: Requirements) => readonly Cause[];
+}
+
+export function diagnoseService(service: ServiceRecords, environment: Environment): Diagnosis {
+  const { spec, instances } = service;
+  const live = instances.filter(({ goal }) => goal === "Running");
+  const lost = live.filter((each) => each.condition !== "Scheduled" && absenceOf(each, environment) !== null);
+  const lostIds = new Set(lost.map(({ id }) => id));
+  const present = live.filter(({ id }) => !lostIds.has(id));
+  const running = present.filter(({ condition }) => condition === "Running");
+  const failures = countOf(spec) === 0 ? [] : failureCauses(service, live);
+  const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
+  const causes = relevant([
+    ...absenceCauses(lost, environment),
+    // A process that crashes also fails its checks.
+    ...(failures.length > 0 ? failures : checkCauses(service, running)),
+    ...pendingOf(service, live).flatMap(environment.placement),
+    ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
+  ]);
+  const wanted = isOnEveryAgent(spec) ? null : countOf(spec);
+  return { kind: "service", name: spec.definition.id, wanted, running: running.length, causes };
+}
+
+const STARTING: ReadonlySet<string> = new Set(["Provisioned", "Staging", "Starting"]);
+
+function absenceOf({ place }: Instance, { absence }: Environment) {
+  return place === undefined ? null : absence(place);
+}
+
+function absenceCauses(lost: readonly Instance[], environment: Environment): readonly Cause[] {
+  const taskIds = lost.flatMap(({ tasks }) => Object.values(tasks).map(({ id }) => id));
+  return lost.flatMap((instance) => {
+    const agent = absenceOf(instance, environment);
+    const kind = isResident(instance) ? "volume-agent-absent" : "agent-unreachable";
+    return agent === null ? [] : [{ kind, agent, taskIds }];
+  });
+}
+
+function isResident({ place }: Instance): boolean {
+  return (place?.volumes?.length ?? 0) > 0;
+}
+
+function isCurrent({ spec, specAt }: ServiceRecords, version: string): boolean {
+  if (version === spec.definition.version) return true;
+  const own = specAt(version);
+  return own !== undefined && configOf(own) === configOf(spec);
+}
+
+function failureCauses(service: ServiceRecords, live: readonly Instance[]): readonly Cause[] {
+  const { failure, delay, spec } = service;
+  if (failure === undefined || !isCurrent(service, failure.specVersion)) return [];
+  const { taskId: id, agentId, host, state, message, streak } = failure;
+  const instance = live.find((each) => id.startsWith(`${each.id}.`));
+  const isWaiting = instance?.condition === "Scheduled";
+  // Older releases recorded no streak.
+  const count = streak?.count ?? Number(isWaiting && (state === "TASK_FAILED" || state === "TASK_ERROR"));
+  const isBack = instance === undefined || isServing(spec, instance);
+  if (count === 0 || (count === 1 && isBack)) return [];
+  if (state === "TASK_KILLED")
+    return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
+  const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
+  const restarts = count - Number(isWaiting);
+  return [failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host } })];
+}
+
+function checkCauses(service: ServiceRecords, running: readonly Instance[]): readonly Cause[] {
+  return running.flatMap((instance): readonly Cause[] => {
+    const spec = service.specAt(instance.specVersion);
+    if (spec === undefined || isServing(spec, instance)) return [];
+    const tasks = Object.values(instance.tasks);
+    const failing = tasks.find(({ health }) => health?.isHealthy === false);
+    const isHealthy = !hasHealthChecks(spec) || tasks.every(({ health }) => health?.isHealthy === true);
+    if (isHealthy) return [{ kind: "readiness-check", check: readinessCheckText(spec) }];
+    const message = failing && (failing.health?.lastFailureCause ?? failing.message ?? "no details");
+    return [{ kind: "health-check", check: healthCheckText(spec), message: message ?? null, restarts: 0 }];
+  });
+}
+
+function healthCheckText(spec: RunSpec): string {
+  const checks = healthChecksOf(spec).map(({ protocol = "HTTP", path, command }) =>
+    `${protocol} ${command?.value ?? (protocol.includes("HTTP") ? (path ?? "/") : "")}`.trim(),
+  );
+  return checks.join(", ") || "of a container";
+}
+
+function readinessCheckText(spec: RunSpec): string {
+  const checks = spec.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];
+  return checks.map(({ protocol = "HTTP", path = "/" }) => `${protocol} ${path}`).join(", ");
+}
+
+/** The requirements of instances that wait for an agent: one entry for all that are interchangeable. */
+function pendingOf(service: ServiceRecords, live: readonly Instance[]): readonly Requirements[] {
+  const waiting = live.filter(({ condition }) => condition === "Scheduled");
+  const residents = waiting.filter(isResident);
+  const isMissing = waiting.length > residents.length || isUnplaced(service, live);
+  return [...residents, ...(isMissing ? [undefined] : [])].map((each) => requirementsOf(service, each));
+}
+
+/** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
+function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
+  const { spec, deployment, instances } = service;
+  const count = countOf(spec);
+  if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
+  const actions = (deployment?.steps.slice(deployment.step) ?? []).map((step) =>
+    step.find(({ specId }) => specId === spec.definition.id),
+  );
+  const [action] = actions;
+  // Its dependencies are deployed first.
+  if (action === undefined && actions.some((each) => each !== undefined)) return false;
+  const active = live.filter(({ condition }) => condition !== "UnreachableInactive");
+  if (action?.action.startsWith("Restart") !== true) return active.length < count;
+  const current = active.filter(({ specVersion }) => isCurrent(service, specVersion));
+  // A rolling update launches more instances only when the new ones are ready and the old ones have ended.
+  const isPaused = live.length < instances.length || current.some((each) => !isServing(spec, each));
+  return !isPaused && current.length < count;
+}
+
+function requirementsOf(service: ServiceRecords, resident: Instance | undefined): Requirements {
+  const { spec, instances } = service;
+  const sum = (name: "cpus" | "mem" | "disk" | "gpus") =>
+    rounded(needsOf(spec).reduce((all, need) => all + (need[name] ?? 0), 0));
+  const volumes = volumesOf(spec);
+  const newDisk = resident === undefined ? volumes.reduce((all, { info }) => all + info.size, 0) : 0;
+  const placement = spec.kind === "app" ? spec.definition : spec.definition.scheduling?.placement;
+  const isUnrestricted = spec.definition.labels?.GPU_SCHEDULING_BEHAVIOR?.toLowerCase() === "unrestricted";
+  const isNeighbour = (each: Instance) =>
+    each !== resident &&
+    (each.condition !== "Scheduled" || isResident(each)) &&
+    each.condition !== "UnreachableInactive" &&
+    isCurrent(service, each.specVersion);
+  return {
+    role: spec.definition.role,
+    acceptedRoles: placement?.acceptedResourceRoles ?? [],
+    scalars: { cpus: sum("cpus"), mem: sum("mem"), disk: sum("disk") + newDisk, gpus: sum("gpus") },
+    ports: portsOf(spec).flatMap(({ hostPort }) => hostPort ?? []),
+    constraints: (placement?.constraints ?? []).map((each) =>
+      "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
+    ),
+    neighbours: instances.filter(isNeighbour),
+    avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
+    ...(resident?.place === undefined
+      ? {}
+      : { resident: { instanceId: resident.id, place: resident.place } }),
+  };
+}

@@ -1,0 +1,128 @@
+// The one rendering of a diagnosis. Reports carry their text, so that the CLI, the debugger and the web UI say the same.
+import { writeTime } from "../services/core/wall-time.ts";
+import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
+
+export type DescribedCause = Cause & { readonly label: string; readonly text: string };
+
+export interface DiagnosisReport extends Diagnosis {
+  readonly summary: string;
+  readonly causes: readonly DescribedCause[];
+}
+
+const LABELS: Readonly<Record<Cause["kind"], string>> = {
+  "crash-loop": "crash loop",
+  "image-pull": "image pull failed",
+  "launch-failure": "launch failed",
+  "health-check": "health check",
+  "readiness-check": "not ready",
+  "agent-unreachable": "agent unreachable",
+  "volume-agent-absent": "volume unavailable",
+  starting: "starting",
+  quota: "quota",
+  constraint: "constraint",
+  port: "port unavailable",
+  "insufficient-resources": "insufficient resources",
+  "agent-excluded": "agent excluded",
+  "offers-declined": "offers declined",
+  "no-agents": "no agents",
+  "scheduler-disconnected": "scheduler disconnected",
+  "waiting-for-offer": "waiting for an offer",
+};
+
+export function describe(diagnosis: Diagnosis): DiagnosisReport {
+  const { kind, name, wanted, running } = diagnosis;
+  const causes = diagnosis.causes.map((cause) => ({
+    ...cause,
+    label: LABELS[cause.kind],
+    text: textOf(cause),
+  }));
+  const counts = `${running}${wanted === null ? "" : ` of ${wanted}`} running`;
+  const verdict = causes.length === 0 ? ", no problem found" : "";
+  return {
+    ...diagnosis,
+    causes,
+    summary: `${kind === "job" ? "Job" : "Service"} ${name}: ${counts}${verdict}.`,
+  };
+}
+
+export function causeLine({ label, text }: DescribedCause): string {
+  return `${label}: ${text}`;
+}
+
+export function reportLines({ summary, causes }: DiagnosisReport): readonly string[] {
+  return [summary, ...causes.map((cause) => `  ${causeLine(cause)}`)];
+}
+
+function textOf(cause: Cause): string {
+  switch (cause.kind) {
+    case "crash-loop":
+    case "image-pull":
+    case "launch-failure":
+      return failureText(cause);
+    case "health-check":
+      if (cause.message === null) return `${cause.check} has not passed yet`;
+      return `${cause.check} fails: ${cause.message}${cause.restarts === 0 ? "" : `; ${restartsText(cause.restarts)}`}`;
+    case "readiness-check":
+      return `the readiness check ${cause.check} has not passed`;
+    case "agent-unreachable":
+      return `${agentText(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
+    case "volume-agent-absent":
+      return `${agentText(cause.agent)}, and it holds the persistent volume`;
+    case "starting":
+      return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
+    case "quota":
+      return quotaText(cause);
+    case "constraint":
+      return `no agent satisfies ${cause.constraint}`;
+    case "port":
+      if (cause.port === null) return "no eligible agent has enough free host ports";
+      return cause.isInUse
+        ? `port ${cause.port} is in use on every eligible agent`
+        : `no agent offers port ${cause.port} (see the agents' --resources)`;
+    case "insufficient-resources":
+      return cause.isTooLarge
+        ? `no agent has ${amount(cause.resource, cause.needed)}; the largest has ${cause.available}`
+        : `no agent has ${amount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
+    case "agent-excluded":
+      return `the task would fit on ${cause.host}, which is ${cause.reason}`;
+    case "offers-declined":
+      return cause.reasons.join(", ");
+    case "no-agents":
+      return "no agent is registered";
+    case "scheduler-disconnected":
+      return "the scheduler is not connected to the masters; check that tepui services runs";
+    case "waiting-for-offer":
+      return "the resources have not been offered to the scheduler yet";
+  }
+}
+
+function failureText({ message, restarts, nextAttemptAt, task }: FailureCause): string {
+  const next = nextAttemptAt === null ? "" : `; next attempt at ${time(nextAttemptAt)}`;
+  return `${message} (on ${task.host}); ${restartsText(restarts)}${next}`;
+}
+
+function restartsText(restarts: number): string {
+  return restarts === 1 ? "1 restart" : `${restarts} restarts`;
+}
+
+function quotaText({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
+  const need = `the next task needs ${amount(resource, needed)}`;
+  return quota.kind === "limit"
+    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${amount(resource, quota.limit)}; ${need}`
+    : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
+}
+
+function agentText({ id, host, state, since }: AbsentAgent): string {
+  const what = since === null ? `is ${state}` : `has been ${state} since ${time(since)}`;
+  return `agent ${host} (${id.split("-").at(-1)}) ${what}`;
+}
+
+function amount(resource: string, value: number): string {
+  if (resource === "cpus" || resource === "gpus")
+    return `${value} ${resource.slice(0, 3).toUpperCase()}${value === 1 ? "" : "s"}`;
+  return `${value} MB of ${resource === "mem" ? "memory" : resource}`;
+}
+
+function time(ms: number): string {
+  return `${writeTime(ms).slice(0, 19)}Z`;
+}

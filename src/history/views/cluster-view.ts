@@ -1,0 +1,97 @@
+// Presents the cluster's state to the diagnosis of services and jobs.
+import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
+import { isWithin, metaOf } from "../../allocator/meta.ts";
+import { consumedOf } from "../../allocator/quota.ts";
+import type { QuotaBound } from "../../frameworks/diagnosis/model.ts";
+import { type AgentView, type ClusterView, placementCauses } from "../../frameworks/diagnosis/placement.ts";
+import type { Environment } from "../../frameworks/diagnosis/service.ts";
+import { placeOf } from "../../frameworks/services/placement/place-of.ts";
+import { asId } from "../../kernel/ids.ts";
+import { plannedFor } from "../../state/machines.ts";
+import type { Agent, ClusterState, Offer } from "../../state/model.ts";
+
+const MILLIS = 1_000;
+
+export function environmentOf(state: ClusterState, frameworkName: string): Environment {
+  let agents: readonly AgentView[] | undefined;
+  const view: ClusterView = {
+    agents: () => {
+      agents ??= [...state.agents.values()].map((agent) => agentView(state, agent));
+      return agents;
+    },
+    absence({ agentId: id, host }) {
+      const connection = state.agents.get(asId(id))?.connection;
+      if (connection?.kind === "connected") return null;
+      return { id, host, state: connection?.kind ?? "removed", since: connection?.since ?? null };
+    },
+    quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
+    isSchedulerConnected: [...state.frameworks.values()].some(
+      ({ spec, connection }) => spec.name === frameworkName && connection.kind === "connected",
+    ),
+  };
+  return { absence: view.absence, placement: (needs) => placementCauses(needs, view) };
+}
+
+function agentView(state: ClusterState, agent: Agent): AgentView {
+  const { id, spec } = agent;
+  const entry = state.allocator.agents.get(id);
+  const offers = [...agent.offers.keys()].flatMap((offerId) => state.offers.get(offerId) ?? []);
+  // An AgentInfo has the attributes and the domain in the same form as an offer.
+  const info = { ...spec.wire, hostname: spec.hostname, agent_id: { value: id } };
+  return {
+    place: placeOf(info as unknown as Parameters<typeof placeOf>[0]),
+    total: onWire(entry?.total ?? NO_RESOURCES),
+    free: onWire(sum([entry?.free ?? NO_RESOURCES, offered(offers)])),
+    exclusion: exclusionOf(state, agent),
+    isRemote: entry?.remote === true,
+  };
+}
+
+/** The allocator counts these as allocated, although no task uses them. */
+function offered(offers: readonly Offer[]): Resources {
+  return sum(offers.filter(({ optimistic }) => optimistic !== true).map(({ resources }) => resources));
+}
+
+function onWire(resources: Resources): AgentView["free"] {
+  return resources.map(({ name, meta, value }) => ({
+    ...metaOf(meta),
+    name,
+    ...(value.kind === "scalar" ? { scalar: { value: value.millis / MILLIS } } : {}),
+    ...(value.kind === "ranges" ? { ranges: { range: value.ranges } } : {}),
+  })) as AgentView["free"];
+}
+
+function exclusionOf(state: ClusterState, { deactivation, spec }: Agent): string | null {
+  if (deactivation !== undefined) return deactivation.drain?.state ?? "deactivated";
+  const { whitelist } = state.policy;
+  if (whitelist !== null && !whitelist.has(spec.hostname)) return "not on the masters' whitelist";
+  const window = plannedFor(state, spec)?.unavailability;
+  if (window === undefined) return null;
+  const elapsed = BigInt(Math.round(state.wall)) * 1_000_000n - window.start;
+  return elapsed >= 0n && (window.duration === null || elapsed < window.duration) ? "in maintenance" : null;
+}
+
+function quotaBound(state: ClusterState, role: string, name: string, millis: number): QuotaBound | null {
+  const { quotas, roles, offerableSums } = state.allocator;
+  if (quotas.size === 0) return null;
+  const offers = [...state.offers.values()];
+  const used = (each: string): number => {
+    const entry = roles.get(asId(each));
+    const own = offered(offers.filter((offer) => isWithin(offer.role, asId(each))));
+    return (entry === undefined ? 0 : (consumedOf(entry).get(name) ?? 0)) - scalarOf(own, name);
+  };
+  for (const each of withAncestors(asId(role))) {
+    const limit = roles.get(each)?.quota?.limits.get(name);
+    if (limit !== undefined && used(each) + millis > limit)
+      return { kind: "limit", role: each, limit: limit / MILLIS, consumed: used(each) / MILLIS };
+  }
+  const lack = (each: string) =>
+    Math.max(0, (roles.get(asId(each))?.quota?.guarantees.get(name) ?? 0) - used(each));
+  const others = [...quotas.keys()].filter((each) => !isWithin(asId(role), each) && lack(each) > 0);
+  // The guarantee of a parent role covers those of its children.
+  const tops = others.filter((each) => !others.some((other) => other !== each && isWithin(each, other)));
+  const free = (offerableSums.get(name) ?? 0) + scalarOf(offered(offers), name);
+  const surplus = tops.reduce((rest, each) => rest - lack(each), free);
+  const isGuaranteed = [...withAncestors(asId(role))].some((each) => lack(each) >= millis);
+  return tops.length === 0 || isGuaranteed || surplus >= millis ? null : { kind: "guarantee", roles: tops };
+}

@@ -1,0 +1,52 @@
+// Diagnoses services and jobs from their stores and the cluster's state, so it works for any point in the log.
+import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
+import { diagnoseService } from "../../frameworks/diagnosis/service.ts";
+import { type DiagnosisReport, describe } from "../../frameworks/diagnosis/text.ts";
+import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
+import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
+import { grouped } from "../../kernel/grouped.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { environmentOf } from "./cluster-view.ts";
+import { type Inflate, keptIn } from "./kept.ts";
+
+/** Reads the store once. @returns the diagnosis of a service by its id; undefined if there is no such service */
+export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
+  const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "marathon", prefix, inflate));
+  const [specs, wanted] = [read<RunSpec>("spec/"), read<string>("wanted/")];
+  const [failures, delays] = [read<TaskFailure>("failure/"), read<Delay>("delay/")];
+  const instances = grouped(read<Instance>("instance/").values(), ({ specId }) => specId);
+  const deployments = new Map<string, Deployment>();
+  for (const deployment of read<Deployment>("deployment/").values())
+    for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
+  const environment = environmentOf(state, "marathon");
+  return (id: string): DiagnosisReport | undefined => {
+    const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
+    const spec = specAt(wanted.get(id));
+    if (spec === undefined) return undefined;
+    const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
+    return describe(
+      diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
+    );
+  };
+}
+
+export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
+  const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "jobs", prefix, inflate));
+  if (!read("job/").has(id)) return undefined;
+  const runs = [...read<Run>("run/").values()]
+    // Any client may write to a store of this name.
+    .filter(({ jobId, end, work }) => jobId === id && end === undefined && work.placement !== undefined)
+    .map((run) => ({ run, tasks: [...read<Task>(`task/${run.id}/`).values()] }));
+  return describe(diagnoseJob(id, runs, environmentOf(state, "jobs")));
+}
+
+/** Of the service and the job with that name. Without a name: of all services that have a cause. */
+export function diagnosesOf(state: ClusterState, name: string, inflate: Inflate): readonly DiagnosisReport[] {
+  const diagnose = serviceDiagnoser(state, inflate);
+  if (name === "") {
+    const all = [...keptIn(state, "marathon", "wanted/", inflate)].flatMap(([id]) => diagnose(id) ?? []);
+    return all.filter(({ causes }) => causes.length > 0);
+  }
+  const both = [diagnose(name.startsWith("/") ? name : `/${name}`), jobDiagnosis(state, name, inflate)];
+  return both.filter((each) => each !== undefined);
+}
