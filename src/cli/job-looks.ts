@@ -1,8 +1,8 @@
 // `tepui job ls`, `show` and `runs`: which jobs there are, and how their runs went.
 import type { Command } from "commander";
+import { causesLine } from "./diagnosis.ts";
 import {
   allJobs,
-  FRAMEWORK,
   type JobShown,
   jobCalled,
   type RunShown,
@@ -11,7 +11,6 @@ import {
 } from "./job-client.ts";
 import { nextRunLinesOfResponse } from "./job-next-runs.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
-import { missingFor } from "./service-wait.ts";
 import { withSettings } from "./settings.ts";
 import { shortened, table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -88,7 +87,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     schedule.enabled ? shortTime(schedule.nextRunAt) || "never again" : "switched off",
   ]);
   const isWaiting = job.activeRuns?.some(({ status }) => status === "INITIAL") === true;
-  const reason = isWaiting ? await missingFor(FRAMEWORK, job.run, flags.master) : undefined;
+  const reason = isWaiting ? await causesLine(flags.master, "job", job.id) : undefined;
   print([
     ...jobsTable([job]),
     ...(reason === undefined ? [] : ["", `waits: ${reason}`]),

@@ -5,8 +5,9 @@ import { fromCrontab } from "../frameworks/jobs/cron.ts";
 import type { Work } from "../frameworks/jobs/definitions/types.ts";
 import { EXIT } from "../host/exit-codes.ts";
 import { containerSettings, slipIn } from "./container-flags.ts";
+import { causesLine } from "./diagnosis.ts";
 import { defineJob } from "./job-apply.ts";
-import { FRAMEWORK, type JobShown, jobCalled, jobPath, type RunShown, untilEnded } from "./job-client.ts";
+import { type JobShown, jobPath, type RunShown, untilEnded } from "./job-client.ts";
 import { tasksOfRun } from "./job-logs.ts";
 import { stateWords } from "./job-looks.ts";
 import { nextRunLinesOfResponse } from "./job-next-runs.ts";
@@ -21,7 +22,6 @@ import {
 import type { Fields } from "./service-files.ts";
 import { copyLogs } from "./service-logs.ts";
 import { orNothing } from "./service-progress.ts";
-import { missingFor } from "./service-wait.ts";
 import { optionOf } from "./setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { print, printJson, tell } from "./terminal.ts";
@@ -176,7 +176,7 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
     follow: () => !isOver,
   }).catch((error: Error) => error);
   let status = started.status;
-  void sayWhyItWaits(client, name, flags.master, () => status === "INITIAL" && !isOver);
+  void sayWhyItWaits(name, flags.master, () => status === "INITIAL" && !isOver);
   const ended = await untilEnded(client, name, started.id, (run) => {
     const words = stateWords(run);
     if (words !== said) tell(`${name} ${words}`);
@@ -195,7 +195,6 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
 
 /** After a moment, and again whenever the reason is another one. */
 async function sayWhyItWaits(
-  client: ServicesClient,
   name: string,
   masters: readonly string[],
   isWaiting: () => boolean,
@@ -203,8 +202,7 @@ async function sayWhyItWaits(
   for (let said = ""; ; ) {
     await sleep(REASON_MS, undefined, { ref: false });
     if (!isWaiting()) return;
-    const job = await jobCalled(client, name).catch(() => undefined);
-    const reason = job && (await missingFor(FRAMEWORK, job.run, masters));
+    const reason = await causesLine(masters, "job", name);
     if (reason === undefined || reason === said || !isWaiting()) continue;
     tell(`waiting: ${reason}`);
     said = reason;

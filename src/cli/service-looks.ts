@@ -175,7 +175,7 @@ async function causeLines(
   { master }: ServiceFlags,
 ): Promise<readonly string[]> {
   if (diagnosis === undefined)
-    return ["", "no diagnosis: the masters did not provide one (tepui why shows the error)"];
+    return ["", "no diagnosis: it needs up-to-date masters and the permission to read their history"];
   return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 

@@ -36,7 +36,6 @@ export interface AppShown {
   readonly tasksRunning?: number;
   readonly tasksHealthy?: number;
   readonly tasks?: readonly TaskShown[];
-  readonly lastTaskFailure?: FailureShown;
 }
 
 export interface TaskShown {
@@ -48,13 +47,6 @@ export interface TaskShown {
   readonly startedAt?: string;
   readonly version: string;
   readonly healthCheckResults?: readonly { readonly alive: boolean }[];
-}
-
-export interface FailureShown {
-  readonly state: string;
-  readonly message: string;
-  readonly host: string;
-  readonly timestamp: string;
 }
 
 export interface PodStatusShown {
@@ -79,21 +71,4 @@ export interface PodShown {
     readonly image?: { readonly id: string };
     readonly resources: { readonly cpus: number; readonly mem: number };
   }[];
-}
-
-export interface QueueShown {
-  readonly queue: readonly QueueItemShown[];
-}
-
-export interface QueueItemShown {
-  readonly count: number;
-  readonly delay: { readonly timeLeftSeconds: number };
-  readonly processedOffersSummary: {
-    readonly rejectSummaryLastOffers?: readonly {
-      readonly reason: string;
-      readonly declined: number;
-    }[];
-  };
-  readonly app?: { readonly id: string };
-  readonly pod?: { readonly id: string };
 }
