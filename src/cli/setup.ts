@@ -2,6 +2,7 @@
 import { access, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
+import { newAdminPassword } from "../host/setup/admin-password.ts";
 import {
   type Authorities,
   adminFiles,
@@ -93,6 +94,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const agents = [...known.agents, ...added.agents];
   refuseDoubles([...masters, ...agents]);
   const plan: ClusterPlan = { cluster, masters, agents, founders: isNew ? masters : null };
+  if (isNew) await writeAdminPassword(folder);
   const authorities = await authoritiesIn(join(folder, "authority"), cluster);
   const now = Date.now();
   for (const machine of added.masters)
@@ -102,6 +104,17 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   await write(join(folder, "admin"), await adminFiles(plan, authorities, join(folder, "admin"), now));
   await write(folder, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
   print(nextSteps(name, plan, added));
+  for (const { address } of isNew ? masters.slice(0, 1) : [])
+    print(
+      `Web UI: https://${addressText(address)}/ui/ as admin, with the password in ${name}/admin/password`,
+    );
+}
+
+/** Only for a new cluster: a master that is added later must know the same passwords as the others. */
+async function writeAdminPassword(directory: string): Promise<void> {
+  const { password, credentials } = newAdminPassword();
+  await write(join(directory, "authority"), { credentials });
+  await write(join(directory, "admin"), { password: `${password}\n` });
 }
 
 /** Of a machine's files; its settings may have been changed. */
@@ -179,15 +192,20 @@ async function authoritiesIn(folder: string, cluster: string): Promise<Authoriti
     cluster: await authorityIn(folder, "ca", cluster),
     masters: await authorityIn(folder, "raft-ca", `${cluster} masters`),
     storeKey: await storeKeyIn(folder),
+    credentials: await readIfPresent(join(folder, "credentials")),
   };
+}
+
+function readIfPresent(file: string): Promise<string | null> {
+  return readFile(file, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return null;
+    throw error;
+  });
 }
 
 async function storeKeyIn(folder: string): Promise<string> {
   const file = "store.key";
-  const known = await readFile(join(folder, file), "utf8").catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") return null;
-    throw error;
-  });
+  const known = await readIfPresent(join(folder, file));
   if (known !== null) return known;
   const made = newStoreKey();
   await write(folder, { [file]: made });

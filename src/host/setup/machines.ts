@@ -23,6 +23,8 @@ export interface Authorities {
   readonly masters: KeyPair;
   /** By which masters encrypt secrets in stores. */
   readonly storeKey: string;
+  /** The masters' `--credentials` file; null for a cluster that was set up without one. */
+  readonly credentials: string | null;
 }
 
 /** By their paths in the machine's folder. */
@@ -52,7 +54,7 @@ export function folderOn(
 export async function masterFiles(
   plan: ClusterPlan,
   machine: Machine,
-  { cluster, masters, storeKey }: Authorities,
+  { cluster, masters, storeKey, credentials }: Authorities,
   nowMs: number,
 ): Promise<Files> {
   const { name, address } = machine;
@@ -84,6 +86,7 @@ export async function masterFiles(
     ...TLS_SETTINGS,
     "tls-ca-key": "ca.key",
     "store-key": "store.key",
+    ...(credentials === null ? {} : { credentials: "credentials" }),
     "raft-cert": "raft.pem",
     "raft-key": "raft.key",
     "raft-ca": "raft-ca.pem",
@@ -96,6 +99,7 @@ export async function masterFiles(
     ...tlsFiles(cluster, tls),
     "ca.key": cluster.key,
     "store.key": storeKey,
+    ...(credentials === null ? {} : { credentials }),
     "raft.pem": raft.cert,
     "raft.key": raft.key,
     "raft-ca.pem": masters.cert,
