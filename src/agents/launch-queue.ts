@@ -122,8 +122,11 @@ export class LaunchQueue {
   async #join(launch: Launch): Promise<ContainerSpec> {
     const { spec, containerId: id } = launch.container;
     const { network } = spec;
-    if (network === undefined) return spec;
     const { networks } = this.#options;
+    if (network === undefined) {
+      const resolvConf = spec.image === undefined ? null : await networks.hostResolvConf?.();
+      return resolvConf == null ? spec : { ...spec, resolvConf };
+    }
     const joined = await this.#aside(launch, () =>
       network.owner === undefined ? networks.join(id, network) : networks.find(network.owner),
     );

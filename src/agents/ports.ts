@@ -80,4 +80,6 @@ export interface Networks {
   leave(owner: ContainerId): Promise<void>;
   /** All that may have something to take away. */
   owners(): Promise<readonly ContainerId[]>;
+  /** Path of the resolv.conf for a container on the host's network; null for the host's own file. */
+  hostResolvConf?(): Promise<string | null>;
 }

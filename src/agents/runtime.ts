@@ -143,6 +143,8 @@ export interface ContainerSpec {
   readonly network?: NetworkWishes;
   /** What came of these wishes, for the runtime. */
   readonly joined?: JoinedNetwork;
+  /** On the host's network: the file to mount in place of the host's resolv.conf. Set at launch, like `joined`. */
+  readonly resolvConf?: string;
   /** What else it is to see. */
   readonly mounts?: readonly Mount[];
   readonly linux?: LinuxWishes;

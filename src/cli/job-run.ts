@@ -25,7 +25,7 @@ import { missingFor } from "./service-wait.ts";
 import { optionOf } from "./setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { print, printJson, tell } from "./terminal.ts";
-import { dockerOf, mountsOf, type WorkFlags, workParts } from "./work-flags.ts";
+import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";
 
 const MANY = 1_000_000;
 /** Between two looks at what a run waits for: each costs the leader as much as offering does once. */
@@ -77,6 +77,11 @@ const definitionSettings: readonly Setting[] = [
     separator: ",",
     parse: (text) => text.trim(),
   },
+  {
+    flags: "--network <name>",
+    description: "network of its tasks: host, bridge, or a CNI network of the agents",
+    defaultText: "host",
+  },
   // A job cannot say these.
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
   { flags: "-u, --user <user>", description: "user to run as, of the image or else of the agent" },
@@ -98,6 +103,7 @@ interface RunFlags extends ServiceFlags, WorkFlags {
   readonly timeLimit?: number;
   readonly priority: number;
   readonly role?: string;
+  readonly network?: string;
   readonly cron?: string;
   readonly timezone: string;
   readonly after?: readonly string[];
@@ -240,13 +246,14 @@ function timesOf(
 }
 
 function workOf(words: readonly string[], flags: RunFlags): Partial<Work> {
-  const { image, instances, parallel, priority, retries, role, timeLimit } = flags;
+  const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
   const volumes = mountsOf(flags);
   return {
     ...workParts(words, flags),
     ...{ instances, priority },
     ...(parallel === undefined ? {} : { parallel }),
     ...(role === undefined ? {} : { role }),
+    ...(network === undefined ? {} : { networks: [networkOf(network)] }),
     ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
     ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as Work["restart"] }),
     ...(volumes.length === 0 ? {} : { volumes }),

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { PublishedPort } from "../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../frameworks/services/core/spec.ts";
-import type { App, Container, Network } from "../frameworks/services/definitions/types.ts";
+import type { App, Container } from "../frameworks/services/definitions/types.ts";
 import { given } from "../frameworks/services/placement/given.ts";
 import { containerSettings, slipIn } from "./container-flags.ts";
 import {
@@ -17,7 +17,7 @@ import { applyItems } from "./service-apply.ts";
 import { jsonSetting, serviceSettings } from "./service-client.ts";
 import { type FollowFlags, followSettings } from "./service-follow.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { dockerOf, mountsOf, type WorkFlags, workParts } from "./work-flags.ts";
+import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";
 
 const INSTANCES_MAX = 1_000_000;
 
@@ -128,7 +128,9 @@ export function appOf(name: string, words: readonly string[], flags: RunFlags): 
     ...(role === undefined ? {} : { role }),
     ...checksOf(flags),
     ...(flags.ingress === true ? { labels: { [INGRESS_LABEL]: "true" } } : {}),
-    ...(flags.image === undefined ? onHost(flags) : inContainer(flags.image, flags)),
+    ...(flags.image === undefined && (flags.network ?? "host") === "host"
+      ? onHost(flags)
+      : inContainer(flags)),
   };
 }
 
@@ -146,25 +148,23 @@ function onHost(flags: RunFlags): Partial<App> {
   };
 }
 
-function inContainer(image: string, flags: RunFlags): Partial<App> {
-  const { network = flags.publish === undefined ? "host" : "bridge", publish = [] } = flags;
+function inContainer(flags: RunFlags): Partial<App> {
+  const { image, network = flags.publish === undefined ? "host" : "bridge", publish = [] } = flags;
   const mappings = publish.map(({ container, host, protocol }) => ({
     containerPort: container,
     ...(flags.ingress === true ? { hostPort: 0, ...given({ servicePort: host }) } : { hostPort: host ?? 0 }),
     ...protocolOf(protocol),
   }));
-  const container: Container = { type: "DOCKER", docker: dockerOf(image, flags) };
+  const container: Container =
+    image === undefined
+      ? { type: "MESOS", volumes: mountsOf(flags) }
+      : { type: "DOCKER", docker: dockerOf(image, flags) };
   const isOnHost = network === "host";
   return {
     container: isOnHost ? container : { ...container, portMappings: mappings },
     networks: [networkOf(network)],
     ...(isOnHost ? { portDefinitions: publish.map(({ container: port }) => ({ port })) } : {}),
   };
-}
-
-function networkOf(name: string): Network {
-  if (name === "host") return { mode: "host" };
-  return name === "bridge" ? { mode: "container/bridge" } : { mode: "container", name };
 }
 
 function protocolOf(protocol: PublishedPort["protocol"]): { readonly protocol?: "tcp" | "udp" } {

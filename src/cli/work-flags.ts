@@ -46,6 +46,12 @@ export function mountsOf(flags: ContainerFlags): readonly Mount[] {
   }));
 }
 
+/** @param name the value of `--network` */
+export function networkOf(name: string) {
+  if (name === "host") return { mode: "host" } as const;
+  return name === "bridge" ? ({ mode: "container/bridge" } as const) : ({ mode: "container", name } as const);
+}
+
 export function dockerOf(image: string, flags: ContainerFlags) {
   const { parameters = [], privileged = false } = containerParts(flags).container?.docker ?? {};
   return { image, parameters, privileged };

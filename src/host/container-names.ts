@@ -123,7 +123,7 @@ class Relay implements ContainerNames {
 
   async #openOnce(gateway: string): Promise<boolean> {
     if (this.#doors.get(gateway) != null) return true;
-    if (!isOwnAddress(gateway)) return false;
+    if (!isLoopback(gateway) && !isOwnAddress(gateway)) return false;
     const reason = await this.#listen(gateway);
     if (reason === null) return true;
     if (await this.#isAnswered(gateway)) {
@@ -166,7 +166,7 @@ class Relay implements ContainerNames {
     const deadline = performance.now() + PATIENCE_MS;
     do {
       const answer = await this.#masters.ask(message, transport);
-      if (answer !== null) return reachable(answer, gateway);
+      if (answer !== null) return isLoopback(gateway) ? answer : reachable(answer, gateway);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     } while (performance.now() < deadline);
     return failureOf(message);

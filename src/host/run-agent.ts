@@ -10,6 +10,7 @@ import { type AgentHttp, startAgentHttp } from "../agents/edge/http.ts";
 import { folderSandboxes } from "../agents/edge/sandboxes.ts";
 import { folderVolumes } from "../agents/edge/volumes.ts";
 import { createFetcher } from "../agents/fetcher/fetcher.ts";
+import { HostResolver } from "../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../agents/networks/networks.ts";
 import type { NameServers } from "../agents/ports.ts";
 import type { PlaceRecord } from "../agents/records.ts";
@@ -130,9 +131,12 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   });
   const { tokenOf } = access;
   const names = await openContainerNames(join(workDirectory, "names.json"), config.tracer);
+  const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), names);
+  await hostResolver.resume();
   const agent = agentOf(config, {
     ...{ machine, gpus, workDirectory, runtime, place, steadyMs, network, tokenOf },
     nameServers: names,
+    hostResolver,
     onNames: (told) => names.told(told),
     onRevoked: access.onRevoked,
   });
@@ -202,6 +206,7 @@ async function accessOf(
 
 interface AgentParts extends Pick<AgentOptions, "runtime" | "network" | "tokenOf" | "onNames" | "onRevoked"> {
   readonly nameServers: NameServers;
+  readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
   readonly gpus: readonly string[];
   readonly workDirectory: string;
@@ -211,7 +216,7 @@ interface AgentParts extends Pick<AgentOptions, "runtime" | "network" | "tokenOf
 
 function agentOf(
   config: AgentConfig,
-  { machine, gpus, workDirectory, place, steadyMs, nameServers, ...parts }: AgentParts,
+  { machine, gpus, workDirectory, place, steadyMs, nameServers, hostResolver, ...parts }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
   return createAgent({
@@ -230,6 +235,7 @@ function agentOf(
       folder: join(workDirectory, "networks"),
       settings: config.networks,
       nameServers,
+      hostResolver,
       tracer: config.tracer,
     }),
     probes: networkProbes,

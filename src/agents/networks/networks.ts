@@ -8,6 +8,7 @@ import { Slots } from "../runtimes/slots.ts";
 import { type Attachment, attach, detach, type Place, planAttachment } from "./attachment.ts";
 import { type NetworkConfiguration, readConfigurations } from "./configurations.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
+import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
 import { writeNameFiles } from "./name-files.ts";
 import { isNamespace, makeNamespace, releaseNamespace } from "./namespace.ts";
@@ -24,6 +25,7 @@ export interface NetworksOptions {
   readonly settings: NetworkSettings;
   /** Containers ask them unless their network or the settings name others; the machine's if left out. */
   readonly nameServers?: NameServers;
+  readonly hostResolver?: HostResolver;
   readonly tracer: Tracer;
 }
 
@@ -56,6 +58,7 @@ class CniNetworks implements Networks {
   readonly #folder: string;
   readonly #settings: NetworkSettings;
   readonly #nameServers: NameServers | null;
+  readonly #hostResolver: HostResolver | undefined;
   readonly #tracer: Tracer;
   readonly #slots = new Slots(NETWORK_CHANGES_IN_FLIGHT_MAX);
   /** The latest change of each owner's network: one after the other. */
@@ -63,7 +66,8 @@ class CniNetworks implements Networks {
   readonly #firsts = new Map<string, Promise<void>>();
   #orphans: Promise<void> | undefined;
 
-  constructor({ folder, settings, nameServers, tracer }: NetworksOptions) {
+  constructor({ folder, settings, nameServers, hostResolver, tracer }: NetworksOptions) {
+    this.#hostResolver = hostResolver;
     this.#nameServers = nameServers ?? null;
     this.#folder = resolve(folder);
     this.#settings = settings;
@@ -97,6 +101,10 @@ class CniNetworks implements Networks {
 
   async owners(): Promise<readonly ContainerId[]> {
     return (await recordedOwners(this.#folder)).map((name) => asId<ContainerId>(name));
+  }
+
+  async hostResolvConf(): Promise<string | null> {
+    return (await this.#hostResolver?.resolvConf()) ?? null;
   }
 
   #change<T>(owner: ContainerId, work: () => Promise<T>): Promise<T> {

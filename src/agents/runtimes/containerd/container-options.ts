@@ -69,6 +69,7 @@ export async function containerOptions(
     hooks: edits.flatMap(({ hooks = [] }) => hooks),
     seccomp: await filterFor(session.isolation, linux),
     hostFiles,
+    resolvConf: spec.resolvConf,
     network: spec.joined,
     cgroupPath: `/${cgroupPathOf(session, spec.id)}`,
     limits: spec.limits,

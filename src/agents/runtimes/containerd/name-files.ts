@@ -9,19 +9,19 @@ import type { Session } from "./session.ts";
 
 export async function nameFiles(
   session: Session,
-  { id, linux = {}, joined }: ContainerSpec,
+  { id, linux = {}, joined, resolvConf = "/etc/resolv.conf" }: ContainerSpec,
 ): Promise<readonly OciMount[]> {
   const { hosts, dns } = linux;
   const texts = new Map<string, string>();
-  const inherited = (path: string) =>
-    readFile(joined?.files.find(({ target }) => target === path)?.source ?? path, "utf8");
+  const inherited = (path: string, onHost = path) =>
+    readFile(joined?.files.find(({ target }) => target === path)?.source ?? onHost, "utf8");
   if (hosts !== undefined) {
     const text = await inherited("/etc/hosts").catch(() => "127.0.0.1 localhost\n");
     const lines = hosts.map(([address, name]) => `${address}\t${name}\n`);
     texts.set("/etc/hosts", [text.replace(/\n?$/, "\n"), ...lines].join(""));
   }
   if (dns !== undefined) {
-    const text = await inherited("/etc/resolv.conf").catch(() => "");
+    const text = await inherited("/etc/resolv.conf", resolvConf).catch(() => "");
     texts.set("/etc/resolv.conf", overrideResolvConf(text, dnsOfLines(dns)));
   }
   return await Promise.all(

@@ -38,6 +38,8 @@ export interface OciOptions {
   readonly seccomp: SeccompFilter | undefined;
   /** Files of the host's name resolution that exist. */
   readonly hostFiles: readonly string[];
+  /** Mounted in place of the host's resolv.conf. */
+  readonly resolvConf?: string | undefined;
   /** Undefined for the host's. */
   readonly network: JoinedNetwork | undefined;
   /** Path below the cgroup roots, beginning with a slash. */
@@ -158,7 +160,7 @@ function namespacesOf({ linux, ipc, cgroupVersion, network }: OciOptions): objec
 }
 
 function mountsOf(options: OciOptions): readonly OciMount[] {
-  const { sandbox, sandboxMount, volumes, hostFiles, network, mounts } = options;
+  const { sandbox, sandboxMount, volumes, hostFiles, resolvConf, network, mounts } = options;
   const bind = (destination: string, source: string, readOnly: boolean): OciMount => ({
     destination,
     type: "bind",
@@ -166,7 +168,7 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
     options: ["rbind", readOnly ? "ro" : "rw"],
   });
   const own = [
-    ...hostFiles.map((path) => bind(path, path, true)),
+    ...hostFiles.map((path) => bind(path, path === "/etc/resolv.conf" ? (resolvConf ?? path) : path, true)),
     ...(network?.files ?? []).map(({ source, target }) => bind(target, source, false)),
     bind(sandboxMount, sandbox, false),
     ...volumes.map(({ source, target, readOnly }) =>

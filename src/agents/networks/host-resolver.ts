@@ -1,0 +1,45 @@
+// The resolv.conf of containers on the host's network. It names the agent's DNS server on a loopback address, so that these
+// containers resolve the names of tasks as those with a network of their own do.
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { readFile, rename, writeFile } from "node:fs/promises";
+import type { NameServers } from "../ports.ts";
+import { overrideResolvConf } from "./resolv-conf.ts";
+
+export class HostResolver {
+  readonly #file: string;
+  readonly #servers: NameServers;
+  /** Derived from the file's path: stable across restarts, and different for each agent of a machine. */
+  readonly #address: string;
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(file: string, servers: NameServers) {
+    const [high = 0, low = 0] = createHash("sha256").update(file).digest();
+    this.#file = file;
+    this.#servers = servers;
+    this.#address = `127.53.${high}.${(low % 254) + 1}`;
+  }
+
+  /** Serves the containers that an earlier process of the agent started. */
+  async resume(): Promise<void> {
+    if (existsSync(this.#file)) await this.#servers.resume([this.#address]);
+  }
+
+  /** @returns the file's path; null if the cluster has no DNS or the disk is full, and the host's file has to do */
+  resolvConf(): Promise<string | null> {
+    const written = this.#writing.then(() => this.#write()).catch(() => null);
+    this.#writing = written;
+    return written;
+  }
+
+  async #write(): Promise<string | null> {
+    const servers = await this.#servers.serve([this.#address]);
+    if (servers.length === 0) return null;
+    const text = overrideResolvConf(await readFile("/etc/resolv.conf", "utf8"), { nameservers: servers });
+    if (text === (await readFile(this.#file, "utf8").catch(() => null))) return this.#file;
+    // Running containers keep the file that they have mounted.
+    await writeFile(`${this.#file}.new`, text, { mode: 0o644 });
+    await rename(`${this.#file}.new`, this.#file);
+    return this.#file;
+  }
+}

@@ -1,0 +1,68 @@
+// What works after `npm start` also works on a secured cluster of three machines whose hostnames do not resolve.
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { present } from "../../src/kernel/assert.ts";
+import type { Environment } from "../machines/machine.ts";
+import { type SetupCluster, startSetupCluster, startUnit } from "../machines/setup-cluster.ts";
+import { eventually } from "../support/cluster.ts";
+
+let cluster: SetupCluster;
+let operator: Environment;
+
+beforeAll(async () => {
+  cluster = await startSetupCluster();
+  operator = await cluster.user("kim", "operator");
+  await run("tepui service run --name shop --image nginx -p 9080:80 --ingress");
+});
+
+afterAll(() => cluster?.destroy());
+
+function run(script: string, env = operator): Promise<string> {
+  return cluster.workstation.run(script, { env });
+}
+
+test("the password from setup signs the admin in to the web UI of every master", async () => {
+  for (const { address } of cluster.servers) {
+    const status = (password: string) =>
+      run(
+        `curl -s -o /dev/null -w '%{http_code}' --cacert $TEPUI_CA -u admin:${password} ` +
+          `https://${address}:5050/tepui/v1/history/tasks`,
+      );
+    expect([await status("$(cat production/admin/password)"), await status("wrong")]).toEqual(["200", "401"]);
+  }
+});
+
+test.each([
+  ["with an image", "--image busybox"],
+  ["with an image on the bridge", "--image busybox --network bridge"],
+  ["as a plain process on the bridge", "--network bridge"],
+])("a job %s resolves a service's name", async (_, flags) => {
+  const output = await run(
+    `tepui job run --name lookup ${flags} -- 'busybox nslookup -type=a shop.marathon.mesos'`,
+  );
+  expect(output).toMatch(/Name:\s+shop\.marathon\.mesos\s+Address: 10\.0\.0\.[123]\n/);
+});
+
+test("a service without an image resolves names on the bridge", async () => {
+  await run(
+    "tepui service run --name plain --network bridge -- 'getent hosts shop.marathon.mesos; exec sleep 600'",
+  );
+  await eventually("the address", async () =>
+    /10\.0\.0\.[123] +shop/.test(await run("tepui service logs plain")),
+  );
+});
+
+test("a container on the host's network resolves names through its agent, also after the agent restarts", async () => {
+  await run("tepui service run --name client --image busybox -- 'exec sleep 600'");
+  const inClient = (script: string) => run(`tepui exec client -- sh -c '${script}'`);
+  const server = /^nameserver (127\.\S+)/.exec(await inClient("cat /etc/resolv.conf"))?.[1];
+  const hostname = (await inClient("hostname")).trim();
+  const machine = present(
+    cluster.servers.find((each) => each.hostname === hostname),
+    `the machine ${hostname}`,
+  );
+  await cluster.units.get(`${hostname}/tepui-agent`)?.stop();
+  await startUnit(machine, "/etc/tepui-agent/tepui-agent.service");
+  await eventually("a response from the agent", () =>
+    inClient(`nslookup -type=a shop.marathon.mesos ${server}`),
+  );
+});
