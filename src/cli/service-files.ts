@@ -24,6 +24,9 @@ export async function readItems(path: string): Promise<readonly WantedItem[]> {
   return bodies.map((body, index) => {
     const place = bodies.length === 1 ? name : `${name}, number ${index + 1}`;
     if (!isFields(body)) throw new Error(`${place}: it is neither an app nor a pod nor a group`);
+    const format = foreignFormatOf(body);
+    if (format !== undefined)
+      throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
     return { kind: kindOf(body), body: withTexts(body), place };
   });
 }
@@ -40,7 +43,7 @@ async function parsed(text: string, name: string): Promise<readonly unknown[]> {
 }
 
 function parseYaml(text: string, name: string): readonly unknown[] {
-  const documents = [...parseAllDocuments(text)];
+  const documents = [...parseAllDocuments(text, { merge: true })];
   return documents.flatMap((document) => {
     const [error] = document.errors;
     if (error !== undefined) {
@@ -101,6 +104,11 @@ function partsOf(value: unknown): readonly unknown[] {
 
 function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function foreignFormatOf({ apiVersion, id, kind, services }: Fields): string | undefined {
+  if (typeof apiVersion === "string" && typeof kind === "string") return `a Kubernetes manifest (${kind})`;
+  return id === undefined && isFields(services) ? "a Docker Compose file" : undefined;
 }
 
 function kindOf(body: Fields): WantedItem["kind"] {

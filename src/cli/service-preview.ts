@@ -15,6 +15,7 @@ import {
   type Refusal,
   readShownTree,
 } from "../frameworks/services/definitions/index.ts";
+import { NULL_NUMBER } from "../frameworks/services/definitions/reader.ts";
 import type { RunSpec, Wanted } from "../frameworks/services/model.ts";
 import type { Result } from "../kernel/result.ts";
 import { refusalText, type ServicesClient } from "./service-client.ts";
@@ -84,6 +85,8 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
     if (changed.ok) after = changed.value;
     else problems.push(`${item.place}: ${refusalText(changed.error.body)}`);
   }
+  for (const { path, place, reason } of ignored)
+    if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
   if (problems.length > 0) throw new Error(problems.join("\n"));
   return { changes: changesBetween(wanted, after), ignored };
 }
@@ -147,7 +150,8 @@ export function previewLines({ changes, ignored }: Preview): readonly string[] {
   return [...(lines.length === 0 ? ["nothing changes"] : lines), ...ignored.map(ignoredText)];
 }
 
-export function ignoredText({ nearest, path, place }: Preview["ignored"][number]): string {
+export function ignoredText({ nearest, path, place, reason }: Preview["ignored"][number]): string {
+  if (reason !== undefined) return `! ${place}: ${path} ${reason}`;
   const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
   return `! ${place}: ${path} is ignored, there is no such field${hint}`;
 }

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Services } from "../parts.ts";
 import type { Gate } from "./access.ts";
 import type { ApiContext } from "./context.ts";
+import { queryRefusal } from "./ignored-input.ts";
 import { isAcceptable, isReadable } from "./media-types.ts";
 import { message, type Reply } from "./reply.ts";
 import { clientIpOf, schemeOf } from "./request.ts";
@@ -49,6 +50,8 @@ export async function enter(
   if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
   if (body.length > 0 && !isReadable(route, headers["content-type"]))
     return message(415, "Unsupported Media Type");
+  const badQuery = queryRefusal(route, query);
+  if (badQuery !== undefined) return badQuery;
   const admission = await gate?.admit(request, route.permission, BY_PATH.test(route.path));
   if (admission?.kind === "refused") return admission.reply;
   const { rights } = admission ?? {};

@@ -1,5 +1,6 @@
 // A request as handlers see it: what its path named, its query, its body.
 import type { IncomingMessage } from "node:http";
+import { textOf } from "../../../contract/text-bytes.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { absolutePath, parseBody, type Refusal } from "../definitions/index.ts";
 import type { PathId } from "../definitions/types.ts";
@@ -30,7 +31,7 @@ export function idIn({ named }: ApiRequest): PathId {
 }
 
 export function bodyOf({ body }: ApiRequest): Result<unknown, Refusal> {
-  return parseBody(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString("utf8"));
+  return parseBody(textOf(body));
 }
 
 export function clientIpOf({ socket }: IncomingMessage): string {

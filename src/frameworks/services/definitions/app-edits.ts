@@ -1,9 +1,11 @@
 // What requests about apps do.
 import { err, ok, type Result } from "../../../kernel/result.ts";
+import { isSameValue } from "../core/same-value.ts";
 import type { Wanted } from "../model.ts";
 import { completeApp } from "./app.ts";
 import { partOfApp, wholeApp } from "./app-shape.ts";
 import { refusalOf, when } from "./common-rules.ts";
+import { discardedFields } from "./discarded.ts";
 import type { Edit, Past } from "./edit.ts";
 import { conflictOf, modernPart } from "./modern.ts";
 import { absolutePath, ROOT } from "./paths.ts";
@@ -31,7 +33,7 @@ export function createApp(body: unknown, settings: DefinitionSettings): Result<E
   const id = absolutePath(read.value.id);
   return ok({
     ids: [id],
-    unknown,
+    unknown: [...unknown, ...discardedFields(read.value, settings)],
     change(wanted, version) {
       const roles = rolesFor(id, wanted, settings);
       const app = completeApp(read.value, { base: ROOT, roles, settings, version });
@@ -120,7 +122,10 @@ function editOf(
 ): Edit {
   return {
     ids: updates.map(({ id }) => id),
-    unknown,
+    unknown: [
+      ...unknown,
+      ...(options.partial ? [] : updates.flatMap(({ part }) => discardedFields(part, settings))),
+    ],
     change(wanted, version) {
       const apps: AppDefinition[] = [];
       for (const update of updates) {
@@ -142,9 +147,9 @@ function updatedApp(
   settings: DefinitionSettings,
 ): Result<AppDefinition, Refusal> {
   const roles = rolesFor(id, wanted, settings, { force: options.force });
-  const context = { base: ROOT, roles, settings, version };
   const spec = wanted.specs.get(id);
   const current = spec?.kind === "app" ? spec.definition : undefined;
+  const context = { base: ROOT, roles, settings, version, storedChecks: current?.healthChecks };
   const isMissing = current === undefined && !options.create;
   const unknownApp = err(refusal(404, `App '${id}' does not exist`));
   if (isMissing && isListed) return unknownApp;
@@ -153,10 +158,13 @@ function updatedApp(
     const app = whole.ok ? completeApp(whole.value, context) : whole;
     return app.ok && isMissing ? unknownApp : app;
   }
-  if (part.version !== undefined) return olderApp(id, part, past);
+  // An app from a GET response has a version too, but does not ask for a rollback.
+  if (part.version !== undefined && part.versionInfo === undefined) return olderApp(id, part, past);
   const conflict = conflictOf(part);
   if (conflict !== undefined) return err(refusal(500, conflict));
-  const merged: App = { ...current, ...modernPart(part, settings), id };
+  const { healthChecks, ...others } = part;
+  const changes = isSameValue(healthChecks, current.healthChecks) ? others : part;
+  const merged: App = { ...current, ...modernPart(changes, settings), id };
   return completeApp(merged, { ...context, isUpdate: true });
 }
 

@@ -1,5 +1,6 @@
 // An app as it is kept and shown: from the fields that people bring, by Marathon's rules, with all its defaults.
 import { err, type Result } from "../../../kernel/result.ts";
+import { isSameValue } from "../core/same-value.ts";
 import { appFaults, finishedFaults, impossibleCheck, legacyFaults } from "./app-rules.ts";
 import { keptApp } from "./app-shape.ts";
 import { refusalOf } from "./common-rules.ts";
@@ -33,6 +34,8 @@ export interface Context {
   readonly version: string;
   /** It was taken before, and a part of it is new. */
   readonly isUpdate?: boolean;
+  /** Of the app that this one replaces. */
+  readonly storedChecks?: App["healthChecks"];
 }
 
 export function completeApp(brought: App, context: Context): Result<AppDefinition, Refusal> {
@@ -46,7 +49,13 @@ export function completeApp(brought: App, context: Context): Result<AppDefinitio
   if (isLegacyWrong !== undefined) return err(isLegacyWrong);
   const conflict = conflictOf(app);
   if (conflict !== undefined) return err(refusal(500, conflict));
-  const today = modernApp(app, settings, context.isUpdate);
+  // Checks from a GET response stay as they are: adding the default portIndex would restart the app.
+  const { storedChecks } = context;
+  const isReadBack = storedChecks !== undefined && isSameValue(storedChecks, app.healthChecks);
+  const today = {
+    ...modernApp(app, settings, context.isUpdate),
+    ...(isReadBack ? { healthChecks: storedChecks } : {}),
+  };
   const isWrong = refusalOf(appFaults(today, roles, settings));
   if (isWrong !== undefined) return err(isWrong);
   const impossible = impossibleCheck(today);

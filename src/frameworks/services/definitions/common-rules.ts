@@ -117,7 +117,14 @@ export function* environmentFaults(
   }
 }
 
+/** DC/OS runs Marathon with this role, so its files name it without further setup. */
+const PUBLIC_ROLE = "slave_public";
+const PUBLIC_ROLE_HINT =
+  `DC/OS reserves its public agents for ${PUBLIC_ROLE}: start tepui services with --mesos-role ${PUBLIC_ROLE} and ` +
+  `reserve agent resources for that role, as in --resources 'cpus(${PUBLIC_ROLE}):4', or remove the field`;
+
 export function* roleFaults(role: string, { allowed }: Roles): Faults {
+  yield* when(role === PUBLIC_ROLE && !allowed.has(role), "/role", PUBLIC_ROLE_HINT);
   yield* when(!allowed.has(role), "/role", `got ${role}, expected one of: [${[...allowed].join(", ")}]`);
 }
 
@@ -156,6 +163,7 @@ export function* acceptedRoleFaults(
     "",
     `acceptedResourceRoles can only contain ${known.join(" and ")}`,
   );
+  yield* when(role !== PUBLIC_ROLE && accepted?.includes(PUBLIC_ROLE) === true, "", PUBLIC_ROLE_HINT);
   yield* when(
     isResident && accepted !== undefined && accepted.join() !== "*",
     "",

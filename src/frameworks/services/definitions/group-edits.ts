@@ -7,6 +7,7 @@ import { each, type Faults, idFaults, refusalOf, when, within } from "./common-r
 import type { Edit, Past } from "./edit.ts";
 import { type GroupPart, groupPart, groupPatch } from "./group-shape.ts";
 import { absolutePath, isTopLevel, isWithin, parentOf, parentsOf, ROOT, topOf } from "./paths.ts";
+import { completePod } from "./pod.ts";
 import { readWhole } from "./read-whole.ts";
 import type { Unknown } from "./reader.ts";
 import { type Refusal, refusal } from "./refusal.ts";
@@ -73,11 +74,25 @@ export function changeGroup(
       const isWrong = refusalOf(groupFaults(id, part, wanted, changesServices(part)));
       if (isWrong !== undefined) return err(isWrong);
       const draft = draftOf(wanted, version, settings);
+      if (isReadBack(part)) return withoutDeletions(wanted, newTree(draft, wanted, id, part));
       if (part.version !== undefined) return olderGroup(draft, id, part.version, past);
       if (part.scaleBy !== undefined) return scaledGroup(draft, id, part.scaleBy);
       return newTree(draft, wanted, id, part);
     },
   });
+}
+
+/** A group from a GET response has a version too, but does not ask for a rollback. */
+function isReadBack({ pods, version }: GroupPart): boolean {
+  return pods !== undefined && version !== undefined;
+}
+
+/** A GET response may be outdated, or have empty lists because of `embed`. */
+function withoutDeletions(before: Wanted, next: Result<Wanted, Refusal>): Result<Wanted, Refusal> {
+  const deleted = next.ok ? [...before.specs.keys()].find((id) => !next.value.specs.has(id)) : undefined;
+  const error = `the request would delete ${deleted}; remove the group's version to confirm`;
+  const refused = refusalOf(when(deleted !== undefined, "/version", error));
+  return refused === undefined ? next : err(refused);
 }
 
 /** @param isMixed something in the request changes apps */
@@ -87,7 +102,7 @@ function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: bool
   const changesRole = part.enforceRole !== undefined && part.enforceRole !== (known?.enforceRole ?? false);
   yield* within("/id", idFaults(id));
   for (const name of ["version", "scaleBy"] as const) {
-    const hasOthers = part[name] !== undefined && !isAlone;
+    const hasOthers = part[name] !== undefined && !isAlone && !(name === "version" && isReadBack(part));
     yield* when(hasOthers, `/${name}`, "not allowed in conjunction with other properties.");
   }
   yield* when(
@@ -104,6 +119,12 @@ function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: bool
     "/apps",
     each(part.apps, (app) =>
       when(parentOf(absolutePath(app.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
+    ),
+  );
+  yield* within(
+    "/pods",
+    each(part.pods, ({ spec }) =>
+      when(parentOf(absolutePath(spec.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
     ),
   );
   yield* within(
@@ -166,7 +187,7 @@ function replaceGroup(
   const role = isTopLevel(id) && isEnforced !== undefined ? { enforceRole: isEnforced } : {};
   putGroup(draft, { ...known, dependencies, ...role });
   tree.changed.push(id);
-  const isWrong = replaceApps(tree, id, part.apps, enforced);
+  const isWrong = replaceApps(tree, id, part.apps, enforced) ?? putPods(tree, id, part, enforced);
   if (isWrong !== undefined || part.groups === undefined) return isWrong;
   const children = part.groups.map((group) => ({ group, child: absolutePath(group.id ?? "", id) }));
   const kept = new Set(children.map(({ child }) => child));
@@ -192,11 +213,33 @@ function replaceApps(
   for (const app of apps) {
     const id = absolutePath(app.id, group);
     const roles = rolesFor(id, wanted, settings, { enforced });
-    const complete = completeApp(app, { base: group, roles, settings, version });
+    const stored = wanted.specs.get(id);
+    const storedChecks = stored?.kind === "app" ? stored.definition.healthChecks : undefined;
+    const complete = completeApp(app, { base: group, roles, settings, version, storedChecks });
     if (!complete.ok) return complete.error;
     const isWrong = sharedIdRefusal(draft, id, "app");
     if (isWrong !== undefined) return isWrong;
     putSpec(draft, { kind: "app", definition: complete.value });
+    changed.push(id);
+  }
+  return undefined;
+}
+
+function putPods(
+  { changed, draft, wanted }: NewTree,
+  group: PathId,
+  { pods = [] }: GroupPart,
+  enforced: boolean | undefined,
+): Refusal | undefined {
+  const { settings, version } = draft;
+  for (const { spec } of pods) {
+    const id = absolutePath(spec.id, group);
+    const roles = rolesFor(id, wanted, settings, { enforced });
+    const pod = completePod({ ...spec, id }, { roles, settings, version });
+    if (!pod.ok) return pod.error;
+    const isWrong = sharedIdRefusal(draft, id, "pod");
+    if (isWrong !== undefined) return isWrong;
+    putSpec(draft, { kind: "pod", definition: pod.value });
     changed.push(id);
   }
   return undefined;

@@ -1,11 +1,24 @@
 // The type of groups in requests.
 import { wholeApp } from "./app-shape.ts";
-import { flag, list, moment, object, optional, type Reader, real, text } from "./reader.ts";
+import { wholePod } from "./pod-shape.ts";
+import { flag, isObject, list, moment, object, optional, type Reader, real, text } from "./reader.ts";
 import { pathId } from "./shapes.ts";
-import type { GroupUpdate } from "./types.ts";
+import type { GroupUpdate, Pod } from "./types.ts";
 
 /** A group that is named by the request's path need not name itself. */
-export type GroupPart = Partial<Omit<GroupUpdate, "groups">> & { readonly groups?: readonly GroupPart[] };
+export type GroupPart = Partial<Omit<GroupUpdate, "groups">> & {
+  readonly groups?: readonly GroupPart[];
+  /** Only in a group from a GET response. */
+  readonly pods?: readonly { readonly spec: Pod }[];
+};
+
+/** A pod's status. Only its definition is input. */
+const podStatus: Reader<{ readonly spec: Pod }> = {
+  read(json, path, notes) {
+    const spec = wholePod.read(isObject(json) ? (json.spec ?? json) : json, path, notes);
+    return spec && { spec };
+  },
+};
 
 const inner: Reader<GroupPart> = { read: (json, path, notes) => groupPart.read(json, path, notes) };
 
@@ -13,6 +26,7 @@ export const groupPart: Reader<GroupPart> = object<GroupPart>({
   id: optional(pathId),
   apps: optional(list(wholeApp)),
   groups: optional(list(inner)),
+  pods: optional(list(podStatus)),
   dependencies: optional(list(text(), { unique: true })),
   scaleBy: optional(real({ min: 0 })),
   version: optional(moment),

@@ -7,6 +7,8 @@ export interface Ignored {
   readonly path: string;
   /** The known field that is written most alike. */
   readonly nearest?: string;
+  /** Why a known field has no effect. */
+  readonly reason?: string;
 }
 
 /** What Marathon shows beside the definition. People send back what they got. */
@@ -19,13 +21,15 @@ const shownOnly = new Set([
   "tasksHealthy",
   "tasksRunning",
   "tasksStaged",
+  "tasksStats",
   "tasksUnhealthy",
 ]);
 
 export function ignoredOf(unknown: readonly Unknown[]): readonly Ignored[] {
   return unknown
     .filter(({ name }) => !shownOnly.has(name))
-    .map(({ known, name, path }) => {
+    .map(({ known, name, path, reason }) => {
+      if (reason !== undefined) return { path: `${path}/${name}`, reason };
       const nearest = nearestOf(name, known);
       return { path: `${path}/${name}`, ...(nearest === null ? {} : { nearest }) };
     });

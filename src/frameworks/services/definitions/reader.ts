@@ -17,12 +17,15 @@ export interface Fault {
   readonly error: string;
 }
 
-/** A field that there is none of. */
+/** A field that has no effect: an unknown one, unless `reason` says otherwise. */
 export interface Unknown {
   readonly path: string;
   readonly name: string;
   readonly known: readonly string[];
+  readonly reason?: string;
 }
+
+export const NULL_NUMBER = "is null: give a number, or leave the field out";
 
 export function newNotes(): Notes {
   return { faults: [], unknown: [] };
@@ -62,11 +65,15 @@ export function text(rules: TextRules = {}): Reader<string> {
   };
 }
 
+/** Ignores case, as Marathon does. */
 export function oneOf<const Name extends string>(...names: readonly Name[]): Reader<Name> {
   return {
     read(json, path, notes) {
       if (typeof json !== "string") return fail(notes, path, "error.expected.jsstring");
-      return names.find((name) => name === json) ?? fail(notes, path, "error.unknown.enum.literal");
+      const given = json.toLowerCase();
+      return (
+        names.find((name) => name.toLowerCase() === given) ?? fail(notes, path, "error.unknown.enum.literal")
+      );
     },
   };
 }
@@ -79,7 +86,9 @@ export interface NumberRules {
 export function real(rules: NumberRules = {}): Reader<number> {
   return {
     read(json, path, notes) {
-      if (typeof json !== "number") return fail(notes, path, "error.expected.jsnumber");
+      // JSON has no NaN or Infinity: they would be sent or stored as null, which means the default.
+      if (typeof json !== "number" || !Number.isFinite(json))
+        return fail(notes, path, "error.expected.jsnumber");
       return within(json, rules, path, notes);
     },
   };
@@ -244,6 +253,8 @@ function readField(
     const undefinedOn = `'${name}' is undefined on object: ${JSON.stringify(json)}`;
     return fail(notes, `${path}/${name}`, rules.plain === true ? "error.path.missing" : undefinedOn);
   }
+  if (value === null && field.kind === "default" && typeof field.value === "number")
+    notes.unknown.push({ path, name, known: [], reason: NULL_NUMBER });
   if (value === undefined || (value === null && !isNeeded)) {
     return field.kind === "default" && rules.partial !== true ? field.value : undefined;
   }
@@ -263,10 +274,16 @@ export function union<Types extends readonly unknown[]>(
   return {
     read(json, path, notes) {
       let last = newNotes();
+      const earlier: Fault[] = [];
       for (const reader of readers) {
+        for (const fault of last.faults) earlier.push(fault);
         last = newNotes();
         const value = reader.read(json, path, last);
         if (value === undefined) continue;
+        // An invalid persistent volume must not pass as an ephemeral one with an unknown field.
+        const hidden = earlier.filter((fault) => last.unknown.some((field) => isInside(fault, field)));
+        for (const fault of hidden) notes.faults.push(fault);
+        if (hidden.length > 0) return undefined;
         notes.unknown.push(...last.unknown);
         return value;
       }
@@ -274,6 +291,10 @@ export function union<Types extends readonly unknown[]>(
       return undefined;
     },
   };
+}
+
+function isInside(fault: Fault, { path, name }: Unknown): boolean {
+  return fault.path.startsWith(`${path}/${name}/`) && !fault.error.startsWith("null ");
 }
 
 export function isObject(json: unknown): json is Readonly<Record<string, unknown>> {

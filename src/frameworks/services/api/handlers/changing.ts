@@ -6,6 +6,7 @@ import type { Wanted } from "../../model.ts";
 import type { Changed, ChangeOptions } from "../../parts.ts";
 import type { ApiContext } from "../context.ts";
 import { ofGoodSize } from "../definition-sizes.ts";
+import { withWarning } from "../ignored-input.ts";
 import { type Reply, refused } from "../reply.ts";
 
 export interface Kept extends Changed {
@@ -36,7 +37,10 @@ export async function change(
     return next;
   }, options);
   if (!changed.ok) return refused(changed.error);
-  return answer({ ...changed.value, id, isNew, asked: asked ?? changed.value.wanted });
+  return withWarning(
+    answer({ ...changed.value, id, isNew, asked: asked ?? changed.value.wanted }),
+    edit.value,
+  );
 }
 
 export function appOf({ specs }: Wanted, id: PathId): AppDefinition | undefined {

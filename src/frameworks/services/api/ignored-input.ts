@@ -1,0 +1,36 @@
+// Input that would otherwise be ignored silently: query parameters are refused, Marathon's ignored fields are named in a header.
+import type { Edit } from "../definitions/edit.ts";
+import { ignoredOf } from "../definitions/ignored.ts";
+import { message, type Reply } from "./reply.ts";
+import type { Route } from "./routes.ts";
+
+const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "wipe"];
+const WARNED_FIELDS_MAX = 10;
+const WARNING_CHARACTERS_MAX = 1_000;
+
+/** 400 for a parameter whose loss would change what the request does. */
+export function queryRefusal({ method, path }: Route, query: URLSearchParams): Reply | undefined {
+  if (method === "GET" || method === "HEAD") return undefined;
+  for (const [name, given] of query) {
+    const known = BOOLEANS.find((each) => each.toLowerCase() === name.toLowerCase().replaceAll(/[-_]/g, ""));
+    const value = given.trim().toLowerCase();
+    if (path === "/v2/leader" && ["backup", "restore"].includes(name))
+      return message(400, `${name} is not supported: back up the masters instead`);
+    if (known === undefined) continue;
+    if (known !== name) return message(400, `Unknown query parameter ${name}; did you mean ${known}?`);
+    if (value !== "true" && value !== "false") return message(400, `${name} must be true or false`);
+    if (name === "dryRun" && value === "true" && !(method === "PUT" && path.startsWith("/v2/groups")))
+      return message(400, "dryRun is only supported by PUT /v2/groups");
+  }
+  return undefined;
+}
+
+export function withWarning(reply: Reply, { unknown }: Edit): Reply {
+  const paths = ignoredOf(unknown.slice(0, WARNED_FIELDS_MAX)).map(({ path }) => path);
+  if (paths.length === 0) return reply;
+  const text = paths
+    .join(" ")
+    .slice(0, WARNING_CHARACTERS_MAX)
+    .replaceAll(/[^\w/(). -]/g, "?");
+  return { ...reply, headers: { ...reply.headers, Warning: `299 - "ignored fields: ${text}"` } };
+}
