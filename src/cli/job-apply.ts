@@ -4,8 +4,6 @@ import { showDefinition, showSchedule } from "../frameworks/jobs/api/show.ts";
 import { readChronosJob } from "../frameworks/jobs/definitions/chronos.ts";
 import { readJob } from "../frameworks/jobs/definitions/read.ts";
 import type { JobDefinition, Schedule } from "../frameworks/jobs/definitions/types.ts";
-import { ignoredOf } from "../frameworks/services/definitions/ignored.ts";
-import type { Unknown } from "../frameworks/services/definitions/reader.ts";
 import { allJobs, type JobShown, parentsFirst } from "./job-client.ts";
 import { nextRunLines } from "./job-next-runs.ts";
 import {
@@ -17,15 +15,9 @@ import {
   servicesClient,
 } from "./service-client.ts";
 import { type Fields, readItems } from "./service-files.ts";
-import {
-  fieldsBetween,
-  ignoredText,
-  type Preview,
-  previewLines,
-  type SpecChange,
-} from "./service-preview.ts";
+import { fieldsBetween, type Preview, previewLines, type SpecChange } from "./service-preview.ts";
 import { withSettings } from "./settings.ts";
-import { print, printJson, tell } from "./terminal.ts";
+import { print, printJson } from "./terminal.ts";
 
 interface ApplyFlags extends ServiceFlags {
   readonly dryRun?: boolean;
@@ -48,27 +40,23 @@ export function addApply(parent: Command): void {
       "\nExamples:\n  tepui job apply nightly.yaml\n  tepui job apply --dry-run jobs/*.json\n",
     );
   withSettings(command, [
-    { flags: "--dry-run", description: "say what would change and what is ignored, and change nothing" },
+    { flags: "--dry-run", description: "say what would change, and change nothing" },
     ...serviceSettings,
     jsonSetting,
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
     const items = (await Promise.all(files.map(readItems))).flat();
-    const ignored: Preview["ignored"][number][] = [];
-    const jobs = items.map(({ body, place }) => {
-      const unknown: Unknown[] = [];
-      const job = wantedJob(body, place, unknown);
-      ignored.push(...ignoredOf(unknown).map((each) => ({ ...each, place })));
-      return job;
-    });
-    await applyJobs(jobs, ignored, flags);
+    await applyJobs(
+      items.map(({ body, place }) => wantedJob(body, place)),
+      flags,
+    );
   });
 }
 
 /** @throws Error that says all that is wrong with it */
-function wantedJob(body: Fields, place: string, unknown: Unknown[]): WantedJob {
+function wantedJob(body: Fields, place: string): WantedJob {
   if (body.id === undefined && body.name !== undefined) {
     const isDependent = Array.isArray(body.parents) && body.parents.length > 0;
-    const read = readChronosJob(body, isDependent ? "parents" : "schedule", unknown);
+    const read = readChronosJob(body);
     if (!read.ok) throw new Error(`${place}: ${read.error}`);
     return { definition: read.value, body, chronos: isDependent ? "dependency" : "iso8601" };
   }
@@ -77,19 +65,14 @@ function wantedJob(body: Fields, place: string, unknown: Unknown[]): WantedJob {
   return { definition: read.value, body, chronos: undefined };
 }
 
-async function applyJobs(
-  wanted: readonly WantedJob[],
-  ignored: Preview["ignored"],
-  flags: ApplyFlags,
-): Promise<void> {
+async function applyJobs(wanted: readonly WantedJob[], flags: ApplyFlags): Promise<void> {
   const client = await servicesClient(flags);
   const before = new Map((await allJobs(client)).map((job) => [job.id, plain(job)]));
   const jobs = wanted.map((job) => goingOn(job, before.get(job.definition.id)));
   const changes = jobs.flatMap(({ definition }) => changeOf(definition, before.get(definition.id)) ?? []);
-  const preview: Preview = { changes, ignored };
+  const preview: Preview = { changes, ignored: [] };
   const changed = new Set(changes.map(({ id }) => id));
   if (flags.dryRun !== true) {
-    for (const each of ignored) tell(ignoredText(each).slice(2));
     for (const id of parentsFirst(jobs.map(({ definition }) => definition))) {
       const job = jobs.findLast(({ definition }) => definition.id === id);
       if (job !== undefined && changed.has(id)) await send(client, job, before.has(id));

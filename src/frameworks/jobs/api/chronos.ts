@@ -20,7 +20,15 @@ export function searchJobs(jobs: RunningJobs, { query }: ApiRequest): Reply {
     const isAny = name.includes(wanted("any")) || command.includes(wanted("any"));
     return isAny && name.includes(wanted("name")) && command.includes(wanted("command"));
   });
-  return json(found.map(showChronosJob));
+  const invalid = ["offset", "limit"].find((name) => !/^\d*$/.test(wanted(name)));
+  if (invalid !== undefined) return text(400, `${invalid} must be a whole number`);
+  const offset = Number(wanted("offset"));
+  return json(found.slice(offset, offset + Number(wanted("limit") || found.length)).map(showChronosJob));
+}
+
+export function showOneJob(jobs: RunningJobs, { named }: ApiRequest): Reply {
+  const job = jobs.state().jobs.get(named.id ?? "");
+  return job === undefined ? noJob(named.id) : json(showChronosJob(job));
 }
 
 export function postScheduled(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
@@ -34,8 +42,10 @@ export function postDependent(jobs: RunningJobs, request: ApiRequest): Promise<R
 async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" | "parents"): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return text(400, body.error.body.message);
-  const definition = readChronosJob(body.value, kind);
+  const definition = readChronosJob(body.value, (name) => jobs.state().jobs.get(name)?.definition);
   if (!definition.ok) return text(400, definition.error);
+  if (kind === "parents" && definition.value.dependencies.length === 0)
+    return text(400, "parents is missing");
   const defined = await jobs.define(definition.value, "either");
   if (defined.ok) return DONE;
   const { error } = defined;
@@ -44,9 +54,15 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
 }
 
 export async function runJob(jobs: RunningJobs, { named, query }: ApiRequest): Promise<Reply> {
-  const words = (query.get("arguments") ?? "").split(/\s+/).filter((word) => word !== "");
+  const words = splitArguments(query.get("arguments") ?? "");
   const started = await jobs.start(named.id ?? "", words);
   return started.ok ? DONE : noJob(named.id);
+}
+
+/** At white space outside of quotes. */
+function splitArguments(line: string): readonly string[] {
+  const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
 export async function markSuccess(jobs: RunningJobs, { named }: ApiRequest): Promise<Reply> {

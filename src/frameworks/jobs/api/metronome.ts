@@ -31,11 +31,11 @@ export async function postJob(jobs: RunningJobs, request: ApiRequest): Promise<R
   return await define(jobs, request, definition.value, "create");
 }
 
-/** Schedules stay as they are: they have paths of their own. */
+/** Without schedules in the body the job keeps its own: Metronome's clients send an empty list. */
 export async function putJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   return await replace(jobs, request, (definition, before) => ({
     ...definition,
-    schedules: before.schedules,
+    schedules: definition.schedules.length > 0 ? definition.schedules : before.schedules,
   }));
 }
 
@@ -56,7 +56,10 @@ async function replace(
   const definition = readJob(isObject(body.value) ? { id, ...body.value } : body.value);
   if (!definition.ok) return refused(definition.error);
   if (definition.value.id !== id) return invalid("/id", `is not ${id}, which the path names`);
-  return await define(jobs, request, merged(definition.value, before.definition), "replace");
+  const next = merged(definition.value, before.definition);
+  if (next.schedules.length > 0 && next.dependencies.length > 0)
+    return invalid("/dependencies", "a job has schedules or dependencies, not both");
+  return await define(jobs, request, next, "replace");
 }
 
 async function define(

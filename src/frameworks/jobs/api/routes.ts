@@ -34,6 +34,7 @@ const CHRONOS: readonly Row[] = [
   ["POST", "/dependency", chronos.postDependent],
   ["PUT", "/dependency", chronos.postDependent],
   ["PUT", "/job/success/{id}", chronos.markSuccess],
+  ["GET", "/job/{id}", chronos.showOneJob],
   ["PUT", "/job/{id}", chronos.runJob],
   ["DELETE", "/job/{id}", chronos.deleteJob],
   ["DELETE", "/task/kill/{id}", chronos.killTasks],

@@ -4,7 +4,7 @@ import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/turn.ts";
 import { showCron } from "../cron.ts";
 import { RESTART } from "../definitions/shape.ts";
-import type { JobDefinition, Restart, Schedule, Work } from "../definitions/types.ts";
+import type { JobDefinition, JobUcr, Restart, Schedule, Work } from "../definitions/types.ts";
 
 /** @param nextOf the next time of a schedule of this job, if it has one */
 export function showJob(
@@ -36,13 +36,22 @@ export function showDefinition(
   };
 }
 
-function showWork({ instances, priority, restart, secrets, ...work }: Work): object {
+function showWork({ instances, priority, restart, secrets, ucr, ...work }: Work): object {
   return {
     ...work,
+    ...(ucr === undefined ? {} : { ucr: showUcr(ucr) }),
     ...(Object.keys(secrets).length === 0 ? {} : { secrets }),
     ...(instances === 1 ? {} : { instances }),
     ...(priority === 0 ? {} : { priority }),
     restart: showRestart(restart),
+  };
+}
+
+/** Earlier releases stored `appc` and `privileged` without applying them. */
+function showUcr({ image, privileged }: JobUcr): JobUcr {
+  return {
+    image: image.kind === "appc" ? { ...image, kind: "docker" } : image,
+    ...(privileged === undefined ? {} : { privileged: false }),
   };
 }
 

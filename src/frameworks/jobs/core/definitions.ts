@@ -1,6 +1,6 @@
 // Jobs as people define and remove them.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { JobDefinition, Schedule } from "../definitions/types.ts";
+import type { JobDefinition, Schedule, Work } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobRefusal } from "./ports.ts";
 import { activeRuns, countEnd, forgetRun, makeRun, startDependents, stopRun } from "./runs.ts";
@@ -115,10 +115,16 @@ export function startJob(
 ): Result<Run, JobRefusal> {
   const job = turn.state.jobs.get(id);
   if (job === undefined) return err({ kind: "no-job" });
-  const { run } = job.definition;
-  const args = run.args === undefined ? undefined : [...run.args, ...furtherArgs];
-  const definition = { ...job.definition, run: args === undefined ? run : { ...run, args } };
+  const definition = { ...job.definition, run: withArguments(job.definition.run, furtherArgs) };
   return ok(makeRun(turn, { ...job, definition }, { cause: { kind: "request" } }));
+}
+
+/** The shell gets them quoted: starting a job must not allow other commands. */
+function withArguments(work: Work, args: readonly string[]): Work {
+  if (args.length === 0) return work;
+  if (work.cmd === undefined) return { ...work, args: [...(work.args ?? []), ...args] };
+  const quoted = args.map((arg) => `'${arg.replaceAll("'", "'\\''")}'`);
+  return { ...work, cmd: [work.cmd.trimEnd(), ...quoted].join(" ") };
 }
 
 export function markSucceeded(turn: Turn, id: string): Result<Job, JobRefusal> {

@@ -68,7 +68,7 @@ export interface RunningJobs {
   /** @param mode whether there may be one, must be one, or both are well */
   define(definition: JobDefinition, mode: "create" | "replace" | "either"): Promise<Result<Job, JobRefusal>>;
   remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRefusal>>;
-  /** @param args further words for this run of a job that has `args` */
+  /** @param args appended to the command of this run */
   start(jobId: string, args?: readonly string[]): Promise<Result<Run, JobRefusal>>;
   /** Counts as a run that has succeeded, also for the jobs that depend on it. */
   markSucceeded(jobId: string): Promise<Result<Job, JobRefusal>>;

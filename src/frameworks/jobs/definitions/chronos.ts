@@ -1,168 +1,87 @@
-// Chronos' jobs, as its documentation has them: read into ours, and ours shown as its.
+// Chronos' jobs: converted to our definitions, and ours shown in its format.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import {
-  detailsOf,
-  flag,
-  list,
-  newNotes,
-  object,
-  oneOf,
-  optional,
-  type Reader,
-  real,
-  required,
-  text,
-  type Unknown,
-  whole,
-  withDefault,
-} from "../../services/definitions/reader.ts";
-import { readMode, someText } from "../../services/definitions/shapes.ts";
+import { isSameValue } from "../../services/core/same-value.ts";
+import { detailsOf, isObject, newNotes } from "../../services/definitions/reader.ts";
 import type { Job } from "../core/model.ts";
-import { hasOffset, periodMs, readPeriod } from "../interval.ts";
-import { inWords } from "./read.ts";
+import { NO_PROGRESS } from "../core/turn.ts";
+import { hasOffset, periodMs } from "../interval.ts";
+import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-shape.ts";
+import { inWords, unknownOf } from "./read.ts";
 import { problemsOfJob } from "./rules.ts";
 import { RESTART } from "./shape.ts";
 import type { JobDefinition, JobNetwork, Schedule, Work } from "./types.ts";
-
-interface ChronosJob {
-  readonly name: string;
-  readonly command: string;
-  readonly arguments: readonly string[];
-  readonly shell: boolean;
-  readonly description?: string;
-  readonly schedule?: string;
-  readonly scheduleTimeZone?: string;
-  readonly epsilon: string;
-  readonly parents: readonly string[];
-  readonly retries: number;
-  readonly maxCompletionTime?: number;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly disk: number;
-  readonly disabled: boolean;
-  readonly concurrent: boolean;
-  readonly runAsUser?: string;
-  readonly environmentVariables: readonly { readonly name: string; readonly value: string }[];
-  readonly uris: readonly string[];
-  readonly fetch: readonly ChronosFetch[];
-  readonly container?: ChronosContainer;
-  readonly constraints: readonly (readonly string[])[];
-  readonly owner: string;
-  readonly ownerName: string;
-}
-
-interface ChronosFetch {
-  readonly uri: string;
-  readonly cache?: boolean;
-  readonly extract?: boolean;
-  readonly executable?: boolean;
-}
-
-interface ChronosContainer {
-  readonly type: "DOCKER" | "MESOS";
-  readonly image: string;
-  readonly forcePullImage?: boolean;
-  readonly network?: "HOST" | "BRIDGE" | "USER";
-  readonly networkInfos: readonly { readonly name: string }[];
-  readonly volumes: readonly {
-    readonly containerPath: string;
-    readonly hostPath: string;
-    readonly mode?: "RO" | "RW";
-  }[];
-  readonly parameters: readonly { readonly key: string; readonly value: string }[];
-}
 
 const SCHEDULE_ID = "default";
 /** Of fields that are called otherwise in our jobs. */
 const OWN_NAMES: Readonly<Record<string, string>> = {
   "/schedules(0)/interval": "schedule",
   "/schedules(0)/timezone": "scheduleTimeZone",
+  "/run/placement/constraints": "constraints:",
   "/run": "the job",
 };
 const OPERATORS = { IS: "EQUALS", LIKE: "LIKE", UNLIKE: "UNLIKE" } as const;
-const NAME = /^[\w.-]+$/;
+const LAUNCH_DELAY_SECONDS = 3_600;
+/** Chronos has no way to say "unlimited". */
+const RETRIES_UNLIMITED = 2 ** 31 - 1;
 
-/** Its own examples have amounts as texts. */
-function amount(rules: { readonly min: number }): Reader<number> {
-  const number = real(rules);
-  return {
-    read: (json, path, notes) =>
-      number.read(typeof json === "string" && json.trim() !== "" ? Number(json) : json, path, notes),
-  };
-}
-
-const container = object<ChronosContainer>({
-  type: withDefault(oneOf("DOCKER", "MESOS"), "DOCKER"),
-  image: required(someText),
-  forcePullImage: optional(flag),
-  network: optional(oneOf("HOST", "BRIDGE", "USER")),
-  networkInfos: withDefault(list(object({ name: required(someText) })), []),
-  volumes: withDefault(
-    list(
-      object<ChronosContainer["volumes"][number]>({
-        containerPath: required(someText),
-        hostPath: required(someText),
-        mode: optional(readMode),
-      }),
-    ),
-    [],
-  ),
-  parameters: withDefault(list(object({ key: required(text()), value: required(text()) })), []),
-});
-
-const chronosJob = object<ChronosJob>({
-  name: required(text({ minLength: 1, maxLength: 200, matches: (name) => NAME.test(name) })),
-  command: withDefault(text(), ""),
-  arguments: withDefault(list(text()), []),
-  shell: withDefault(flag, true),
-  description: optional(text()),
-  schedule: optional(text()),
-  scheduleTimeZone: optional(text()),
-  epsilon: withDefault(text({ matches: (value) => readPeriod(value) !== undefined }), "PT5M"),
-  parents: withDefault(list(text()), []),
-  retries: withDefault(whole({ min: 0 }), 2),
-  maxCompletionTime: optional(whole({ min: 0 })),
-  cpus: withDefault(amount({ min: 0.01 }), 0.1),
-  mem: withDefault(amount({ min: 1 }), 128),
-  disk: withDefault(amount({ min: 0 }), 256),
-  disabled: withDefault(flag, false),
-  concurrent: withDefault(flag, false),
-  runAsUser: optional(text()),
-  environmentVariables: withDefault(list(object({ name: required(text()), value: required(text()) })), []),
-  uris: withDefault(list(text()), []),
-  fetch: withDefault(
-    list(
-      object<ChronosFetch>({
-        uri: required(someText),
-        cache: optional(flag),
-        extract: optional(flag),
-        executable: optional(flag),
-      }),
-    ),
-    [],
-  ),
-  container: optional(container),
-  constraints: withDefault(list(list(text())), []),
-  owner: withDefault(text(), ""),
-  ownerName: withDefault(text(), ""),
-});
-
-/** @param kind by which path it came @param unknown gets the fields that are passed over @returns an error in words */
+/** @param before the job of that name, if there is one @returns an error message that names the fields */
 export function readChronosJob(
   json: unknown,
-  kind: "schedule" | "parents",
-  unknown: Unknown[] = [],
+  before: (name: string) => JobDefinition | undefined = () => undefined,
 ): Result<JobDefinition, string> {
   const notes = newNotes();
   const job = chronosJob.read(json, "", notes);
-  unknown.push(...notes.unknown);
-  if (job === undefined) return err(sentence(detailsOf(notes.faults)));
-  if (kind === "schedule" && (job.schedule ?? "") === "") return err("schedule is missing");
-  if (kind === "parents" && job.parents.length === 0) return err("parents is missing");
-  if (kind === "parents" && job.disabled) return err("disabled is only for jobs with a schedule");
-  const definition = definitionOf(job, kind);
+  const details = [...detailsOf(notes.faults), ...unknownOf(notes)];
+  if (job === undefined || details.length > 0) return err(sentence(details));
+  const conflict = conflictIn(job);
+  if (conflict !== undefined) return err(conflict);
+  const stored = before(job.name);
+  const definition = stored === undefined ? definitionOf(job) : updated(stored, definitionOf(job));
   const problems = problemsOfJob(definition);
   return problems.length === 0 ? ok(definition) : err(sentence(problems));
+}
+
+function conflictIn({ container, disabled, parents, schedule }: ChronosJob): string | undefined {
+  if (parents.length > 0 && (schedule ?? "") !== "") return "a job has schedule or parents, not both";
+  if (parents.length > 0 && disabled) return "disabled is only for jobs with a schedule";
+  if (container?.type === "MESOS" && container.parameters.length > 0)
+    return "container/parameters needs the container type DOCKER";
+  if (container?.network === "USER" && networksOf(container).length === 0)
+    return "container/network USER needs networkName or networkInfos";
+  return undefined;
+}
+
+/**
+ * Applies only what differs from the stored job's GET response. So a job keeps what Chronos' format cannot express: cron
+ * expressions, secrets, GPUs, instances.
+ */
+function updated(stored: JobDefinition, posted: JobDefinition): JobDefinition {
+  const shown = chronosJob.read(
+    showChronosJob({ definition: stored, progress: NO_PROGRESS }),
+    "",
+    newNotes(),
+  );
+  if (shown === undefined) return posted;
+  const base = definitionOf(shown);
+  const [baseSchedule, postedSchedule] = [base.schedules[0], posted.schedules[0]];
+  const hasSameTimes = postedSchedule !== undefined && postedSchedule.interval === baseSchedule?.interval;
+  const { run, ...definition } = merged(stored, base, posted);
+  return {
+    ...definition,
+    run: isSameValue(base.run.restart, posted.run.restart) ? run : { ...run, restart: posted.run.restart },
+    schedules: hasSameTimes
+      ? stored.schedules.map((schedule) => merged(schedule, baseSchedule, postedSchedule))
+      : posted.schedules,
+  };
+}
+
+/** A three-way merge; lists are replaced as a whole. */
+function merged<Value>(stored: Value, base: Value | undefined, posted: Value): Value {
+  if (isSameValue(base, posted)) return stored;
+  if (!isObject(stored) || !isObject(base) || !isObject(posted)) return posted;
+  const names = [...new Set([...Object.keys(stored), ...Object.keys(posted)])];
+  const entries = names.map((name) => [name, merged(stored[name], base[name], posted[name])]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
 function sentence(details: readonly { readonly path: string; readonly errors: readonly string[] }[]): string {
@@ -170,86 +89,95 @@ function sentence(details: readonly { readonly path: string; readonly errors: re
   return named.map(([name, errors]) => `${name} ${errors.map(inWords).join(", ")}`).join("; ");
 }
 
-function definitionOf(job: ChronosJob, kind: "schedule" | "parents"): JobDefinition {
+function definitionOf(job: ChronosJob): JobDefinition {
   const { name, description, owner, ownerName, parents } = job;
   return {
     id: name,
-    ...(description === undefined ? {} : { description }),
+    ...(description === "" ? {} : { description }),
     labels: {
       ...(owner === "" ? {} : { owner }),
       ...(ownerName === "" ? {} : { ownerName }),
     },
-    dependencies: kind === "parents" ? parents.map((id) => ({ id })) : [],
-    schedules: kind === "schedule" ? [scheduleOf(job)] : [],
+    dependencies: parents.map((id) => ({ id })),
+    schedules: parents.length === 0 ? [scheduleOf(job)] : [],
     run: workOf(job),
   };
 }
 
-/** A time zone of its own holds for the start too, whatever that says. */
-function scheduleOf({
-  schedule = "",
-  scheduleTimeZone,
-  epsilon,
-  disabled,
-  concurrent,
-}: ChronosJob): Schedule {
-  const [times, start = "", ...period] = schedule.split("/");
-  const local = scheduleTimeZone === undefined ? start : start.replace(/(T.*?)(Z|[+-][\d:]+)$/, "$1");
+/** A time zone overrides the offset of the start. Without a schedule Chronos runs the job once, now. */
+function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent }: ChronosJob): Schedule {
+  const [times, start = "", ...period] = (schedule ?? "R1//PT24H").split("/");
+  const local = scheduleTimeZone === "" ? start : start.replace(/(T.*?)(Z|[+-][\d:]+)$/, "$1");
   return {
     id: SCHEDULE_ID,
-    interval: [times, local, ...period].join("/"),
-    timezone: scheduleTimeZone ?? "UTC",
-    startingDeadlineSeconds: Math.max(1, Math.round(periodMs(epsilon) / 1_000)),
+    interval: [times, local.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00"), ...period].join("/"),
+    timezone: scheduleTimeZone || "UTC",
+    startingDeadlineSeconds: secondsOf(epsilon ?? "PT5M"),
     concurrencyPolicy: concurrent ? "ALLOW" : "FORBID",
     enabled: !disabled,
     missedRuns: "LATEST",
   };
 }
 
+function secondsOf(period: string): number {
+  return Math.max(1, Math.round(periodMs(period) / 1_000));
+}
+
 function workOf(job: ChronosJob): Work {
-  const { command, shell, cpus, mem, disk, runAsUser, maxCompletionTime = 0, retries } = job;
+  const { command, shell, cpus, mem, disk, epsilon, runAsUser, maxCompletionTime, retries } = job;
   const words = [...(command === "" ? [] : [command]), ...job.arguments];
+  const delay = epsilon === null ? LAUNCH_DELAY_SECONDS : secondsOf(epsilon);
   return {
-    ...(shell && command !== "" ? { cmd: command } : { args: words }),
+    // Chronos appends the arguments to a shell command, although its documentation says that it ignores them.
+    ...(shell && command !== "" ? { cmd: words.join(" ") } : { args: words }),
     ...{ cpus, mem, disk, gpus: 0 },
-    ...(runAsUser === undefined || runAsUser === "" ? {} : { user: runAsUser }),
+    ...(runAsUser === "" ? {} : { user: runAsUser }),
     env: Object.fromEntries(job.environmentVariables.map(({ name, value }) => [name, value])),
     secrets: {},
-    artifacts: [...job.uris.map((uri) => ({ uri })), ...job.fetch],
+    artifacts: artifactsOf(job),
     ...containerOf(job.container),
-    placement: {
-      constraints: job.constraints.map(([attribute = "", operator, value = ""]) => ({
-        attribute,
-        operator: operator === "LIKE" || operator === "UNLIKE" ? operator : "IS",
-        value,
-      })),
-    },
-    maxLaunchDelay: 3_600,
+    placement: { constraints: job.constraints },
+    maxLaunchDelay: job.parents.length > 0 ? delay : Math.max(delay, LAUNCH_DELAY_SECONDS),
     restart: { ...RESTART, policy: "ON_FAILURE", retries },
     instances: 1,
-    priority: 0,
+    priority: job.highPriority ? 1 : 0,
     ...(maxCompletionTime === 0 ? {} : { timeLimitSeconds: maxCompletionTime }),
   };
 }
 
-function containerOf(
-  of: ChronosContainer | undefined,
-): Pick<Work, "docker" | "ucr" | "networks" | "volumes"> {
-  if (of === undefined) return { networks: [], volumes: [] };
+/** Chronos' list of jobs has each file in both fields. */
+function artifactsOf({ fetch, uris }: ChronosJob): Work["artifacts"] {
+  const fetched = new Set(fetch.map(({ uri }) => uri));
+  return [
+    ...uris
+      .filter((uri) => !fetched.has(uri))
+      .map((uri) => ({ uri, cache: false, extract: true, executable: false })),
+    ...fetch.map(({ output_file: destPath, ...file }) => (destPath === "" ? file : { ...file, destPath })),
+  ];
+}
+
+function containerOf(of: ChronosContainer | null): Pick<Work, "docker" | "ucr" | "networks" | "volumes"> {
+  if (of === null) return { networks: [], volumes: [] };
   const { type, image, forcePullImage, parameters, volumes } = of;
-  const force = (name: string) => (forcePullImage === undefined ? {} : { [name]: forcePullImage });
   return {
     ...(type === "DOCKER"
-      ? { docker: { image, ...force("forcePullImage"), parameters } }
-      : { ucr: { image: { id: image, ...force("forcePull") } } }),
+      ? { docker: { image, forcePullImage, parameters } }
+      : { ucr: { image: { id: image, forcePull: forcePullImage } } }),
     networks: networksOf(of),
-    volumes,
+    volumes: volumes.map(({ containerPath, hostPath, mode }) => ({ containerPath, hostPath, mode })),
   };
 }
 
-function networksOf({ network, networkInfos }: ChronosContainer): readonly JobNetwork[] {
-  if (networkInfos.length > 0) return networkInfos.map(({ name }) => ({ mode: "container", name }));
-  return network === "BRIDGE" ? [{ mode: "container/bridge" }] : [];
+function networksOf({ network, networkName, networkInfos }: ChronosContainer): readonly JobNetwork[] {
+  const named = [...(networkName === "" ? [] : [{ name: networkName, labels: [] }]), ...networkInfos];
+  if (named.length === 0) return network === "BRIDGE" ? [{ mode: "container/bridge" }] : [];
+  return named.map(({ name, labels }) => ({
+    mode: "container",
+    name,
+    ...(labels.length === 0
+      ? {}
+      : { labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) }),
+  }));
 }
 
 export function showChronosJob({ definition, progress }: Job): object {
@@ -266,7 +194,8 @@ export function showChronosJob({ definition, progress }: Job): object {
     ownerName: labels.ownerName ?? "",
     executor: "",
     executorFlags: "",
-    retries: restart.policy === "NEVER" ? 0 : (restart.retries ?? 0),
+    retries: restart.policy === "NEVER" ? 0 : (restart.retries ?? RETRIES_UNLIMITED),
+    highPriority: run.priority > 0,
     ...(run.timeLimitSeconds === undefined ? {} : { maxCompletionTime: run.timeLimitSeconds }),
     disabled: schedule?.enabled === false,
     concurrent: schedule?.concurrencyPolicy === "ALLOW",
@@ -277,7 +206,9 @@ export function showChronosJob({ definition, progress }: Job): object {
     environmentVariables: Object.entries(env).flatMap(([name, value]) =>
       typeof value === "string" ? [{ name, value }] : [],
     ),
-    fetch: artifacts,
+    fetch: artifacts.map(({ destPath, ...file }) =>
+      destPath === undefined ? file : { ...file, output_file: destPath },
+    ),
     uris: [],
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,
@@ -286,13 +217,13 @@ export function showChronosJob({ definition, progress }: Job): object {
     ]),
     ...showContainer(run),
     ...(dependencies.length > 0
-      ? { parents: dependencies.map((parent) => parent.id) }
+      ? { parents: dependencies.map((parent) => parent.id), epsilon: `PT${run.maxLaunchDelay}S` }
       : showSchedule(schedule)),
   };
 }
 
 function showSchedule(schedule: Schedule | undefined): object {
-  if (schedule === undefined) return {};
+  if (schedule === undefined) return { schedule: "" };
   const { interval = "", timezone, startingDeadlineSeconds } = schedule;
   const [times = "", start = "", period = ""] = interval.split("/");
   const zoned = start === "" || hasOffset(start) ? start : `${start}Z`;
@@ -307,14 +238,18 @@ function showContainer({ docker, ucr, volumes, networks }: Work): object {
   const image = docker?.image ?? ucr?.image.id;
   if (image === undefined) return {};
   const [network] = networks;
-  const named = networks.flatMap(({ name }) => (name === undefined ? [] : { name }));
+  const named = networks.flatMap(({ name, labels = {} }) =>
+    name === undefined
+      ? []
+      : { name, labels: Object.entries(labels).map(([key, value]) => ({ key, value })) },
+  );
   return {
     container: {
       type: docker === undefined ? "MESOS" : "DOCKER",
       image,
       network: network?.mode === "container/bridge" ? "BRIDGE" : named.length > 0 ? "USER" : "HOST",
       networkInfos: named,
-      volumes,
+      volumes: volumes.filter(({ secret }) => secret === undefined),
       forcePullImage: docker?.forcePullImage ?? ucr?.image.forcePull ?? false,
       parameters: docker?.parameters ?? [],
     },

@@ -64,9 +64,10 @@ export function inWords(error: string): string {
   return WORDS[error] ?? (error.includes(" is undefined on object") ? "is missing" : error);
 }
 
-function unknownOf({ unknown }: Notes): readonly Detail[] {
+export function unknownOf({ unknown }: Notes): readonly Detail[] {
   const slips = unknown.filter(({ name }) => !SHOWN_ONLY.has(name));
-  return ignoredOf(slips).map(({ path, nearest }) => {
+  return ignoredOf(slips).map(({ path, nearest, reason }) => {
+    if (reason !== undefined) return { path, errors: [reason] };
     const hint = nearest === undefined ? "" : `; ${nearest} is`;
     return { path, errors: [`is no field that there is${hint}`] };
   });

@@ -1,5 +1,6 @@
 // What must hold between the fields of a job.
 import { problemOfRole } from "../../../contract/role-names.ts";
+import { isExpression } from "../../services/definitions/common-rules.ts";
 import type { Detail } from "../../services/definitions/refusal.ts";
 import { readInterval } from "../interval.ts";
 import { isTimeZone } from "../time-zone.ts";
@@ -18,6 +19,14 @@ const OF_WORK: readonly Rule<Work>[] = [
     "",
     ({ docker, ucr }) => docker !== undefined && ucr !== undefined,
     "has docker and ucr: give one of them",
+  ],
+  ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
+  ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
+  [
+    "/placement/constraints",
+    ({ placement }) =>
+      placement.constraints.some(({ operator, value = "" }) => operator !== "IS" && !isExpression(value)),
+    "LIKE and UNLIKE need a valid regular expression",
   ],
   [
     "/networks",

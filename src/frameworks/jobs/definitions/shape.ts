@@ -34,9 +34,10 @@ import type {
 
 /** Names of tasks begin with it, and have 255 characters. */
 const ID_CHARACTERS_MAX = 200;
-const ID = /^[a-z0-9]+(-+[a-z0-9]+)*(\.[a-z0-9]+(-+[a-z0-9]+)*)*$/;
+/** Chronos' names, which include Metronome's: each API returns the other's jobs. */
+const ID = /^(?!\.+$)[\w.-]+$/;
 
-const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) => ID.test(value) });
+export const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) => ID.test(value) });
 const seconds = real({ min: 0 });
 const positive = whole({ min: 1 });
 
@@ -88,6 +89,7 @@ const artifact = object<JobArtifact>({
   executable: optional(flag),
   extract: optional(flag),
   cache: optional(flag),
+  destPath: optional(someText),
 });
 
 const docker = object<JobDocker>({
@@ -137,7 +139,7 @@ const work = object<Work>({
   cmd: optional(someText),
   args: optional(list(text())),
   cpus: withDefault(real({ min: 0.01 }), 1),
-  mem: withDefault(real({ min: 32 }), 128),
+  mem: withDefault(real({ min: 1 }), 128),
   disk: withDefault(real({ min: 0 }), 0),
   gpus: withDefault(whole({ min: 0 }), 0),
   user: optional(someText),

@@ -3,7 +3,7 @@ import type { EnvVarValueOrSecret, KVLabels, Secrets } from "../../services/defi
 
 /** All that has a default is filled in. */
 export interface JobDefinition {
-  /** Words of small letters, digits and dashes, with dots between; those that came by Chronos' paths have its wider form. */
+  /** Letters, digits, dots, dashes and underscores. */
   readonly id: string;
   readonly description?: string;
   readonly labels: KVLabels;
@@ -98,6 +98,7 @@ export interface JobArtifact {
   readonly executable?: boolean;
   readonly extract?: boolean;
   readonly cache?: boolean;
+  readonly destPath?: string;
 }
 
 export interface JobDocker {

@@ -72,7 +72,7 @@ it("takes and shows Metronome's jobs", async () => {
 it("names each field that is wrong", async () => {
   const { status, body } = await call("POST", "/v1/jobs", {
     id: "/not/valid",
-    run: { cmd: "x", mem: 1, cpu: 2 },
+    run: { cmd: "x", mem: 0, cpu: 2 },
     schedules: [{ id: "a", cron: "61 * * * *" }],
   });
   expect(status).toBe(422);

@@ -1,0 +1,148 @@
+// The fields of a Chronos job. As in Chronos, numbers and booleans may be strings, and strings may be numbers.
+import {
+  fail,
+  flag,
+  list,
+  object,
+  oneOf,
+  optional,
+  type Reader,
+  real,
+  required,
+  text,
+  whole,
+  withDefault,
+} from "../../services/definitions/reader.ts";
+import { readMode, someText } from "../../services/definitions/shapes.ts";
+import { readPeriod } from "../interval.ts";
+import { id } from "./shape.ts";
+
+type ValueOf<Of> = Of extends Reader<infer Value> ? Value : never;
+export type ChronosJob = ValueOf<typeof chronosJob>;
+export type ChronosContainer = ValueOf<typeof container>;
+
+function converted<Value>(reader: Reader<Value>, convert: (json: unknown) => unknown): Reader<Value> {
+  return { read: (json, path, notes) => reader.read(convert(json), path, notes) };
+}
+
+function numeric(reader: Reader<number>): Reader<number> {
+  return converted(reader, (json) => (typeof json === "string" && json.trim() !== "" ? Number(json) : json));
+}
+
+/** Zero means the default in Chronos. */
+function amount(min: number, byDefault: number) {
+  const reader = converted(numeric(real({ min })), (json) => (json === 0 || json === "0" ? byDefault : json));
+  return withDefault(reader, byDefault);
+}
+
+const BOOLEANS = new Map(Object.entries({ true: true, false: false, 1: true, 0: false }));
+const string = converted(text(), (json) =>
+  Number.isFinite(json) || typeof json === "boolean" ? String(json) : json,
+);
+const boolean = converted(flag, (json) =>
+  typeof json === "object" ? json : (BOOLEANS.get(String(json).trim().toLowerCase()) ?? json),
+);
+const pairs = withDefault(list(object({ key: required(string), value: required(string) })), []);
+
+/** Chronos computes it; input has no effect there either. */
+const readOnly = optional<true>({ read: () => true });
+
+/** Only the default value is accepted. */
+function unsupported(...defaults: readonly unknown[]) {
+  return optional<true>({
+    read: (json, path, notes) =>
+      defaults.some((value) => [JSON.stringify(value), `"${value}"`].includes(JSON.stringify(json))) ||
+      fail(notes, path, "is not supported"),
+  });
+}
+
+const constraint: Reader<{ attribute: string; operator: "IS" | "LIKE" | "UNLIKE"; value: string }> = {
+  read(json, path, notes) {
+    const parts = list(string).read(json, path, notes);
+    if (parts === undefined) return undefined;
+    const [attribute = "", given = "", value = ""] = parts;
+    const operator = (["EQUALS", "LIKE", "UNLIKE"] as const).find((name) => name === given.toUpperCase());
+    if (parts.length !== 3 || attribute === "" || operator === undefined)
+      return fail(notes, path, "must be [attribute, EQUALS or LIKE or UNLIKE, value]");
+    return { attribute, operator: operator === "EQUALS" ? "IS" : operator, value };
+  },
+};
+
+const container = object({
+  type: withDefault(oneOf("DOCKER", "MESOS"), "DOCKER"),
+  image: required(someText),
+  forcePullImage: withDefault(boolean, false),
+  network: withDefault(oneOf("HOST", "BRIDGE", "USER"), "HOST"),
+  networkName: withDefault(string, ""),
+  networkInfos: withDefault(
+    list(
+      object({
+        name: required(someText),
+        labels: pairs,
+        protocol: unsupported("IPv4"),
+        portMappings: unsupported([]),
+      }),
+    ),
+    [],
+  ),
+  volumes: withDefault(
+    list(
+      object({
+        containerPath: required(someText),
+        hostPath: required(someText),
+        mode: withDefault(readMode, "RW"),
+        external: unsupported(),
+      }),
+    ),
+    [],
+  ),
+  parameters: pairs,
+});
+
+const fetched = object({
+  uri: required(someText),
+  cache: withDefault(boolean, false),
+  extract: withDefault(boolean, true),
+  executable: withDefault(boolean, false),
+  output_file: withDefault(string, ""),
+});
+
+export const chronosJob = object({
+  name: required(id),
+  command: withDefault(string, ""),
+  arguments: withDefault(list(string), []),
+  shell: withDefault(boolean, true),
+  description: withDefault(string, ""),
+  schedule: withDefault<string | null>(text(), null),
+  scheduleTimeZone: withDefault(text(), ""),
+  epsilon: withDefault<string | null>(text({ matches: (value) => readPeriod(value) !== undefined }), null),
+  parents: withDefault(list(string, { unique: true }), []),
+  retries: withDefault(numeric(whole({ min: 0 })), 2),
+  maxCompletionTime: withDefault(numeric(whole({ min: 0 })), 0),
+  cpus: amount(0.01, 0.1),
+  mem: amount(1, 128),
+  disk: withDefault(numeric(real({ min: 0 })), 256),
+  disabled: withDefault(boolean, false),
+  concurrent: withDefault(boolean, false),
+  highPriority: withDefault(boolean, false),
+  runAsUser: withDefault(string, ""),
+  environmentVariables: withDefault(list(object({ name: required(string), value: required(string) })), []),
+  uris: withDefault(list(someText), []),
+  fetch: withDefault(list(fetched), []),
+  container: withDefault<ChronosContainer | null>(container, null),
+  constraints: withDefault(list(constraint), []),
+  owner: withDefault(string, ""),
+  ownerName: withDefault(string, ""),
+  executor: unsupported(""),
+  executorFlags: unsupported(""),
+  taskInfoData: unsupported(""),
+  async: unsupported(false),
+  softError: unsupported(false),
+  dataJob: unsupported(false),
+  dataProcessingJobType: unsupported(false),
+  successCount: readOnly,
+  errorCount: readOnly,
+  errorsSinceLastSuccess: readOnly,
+  lastSuccess: readOnly,
+  lastError: readOnly,
+});

@@ -1,0 +1,153 @@
+// Metronome's and Chronos' APIs accept what they return, with the same meaning, and ignore no input.
+import { expect, it } from "vitest";
+import { showDefinition } from "../../../../src/frameworks/jobs/api/show.ts";
+import { NO_PROGRESS } from "../../../../src/frameworks/jobs/core/turn.ts";
+import { readChronosJob, showChronosJob } from "../../../../src/frameworks/jobs/definitions/chronos.ts";
+import { readJob } from "../../../../src/frameworks/jobs/definitions/read.ts";
+import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import type { Result } from "../../../../src/kernel/result.ts";
+import { fc } from "../../../support/seeded.ts";
+
+const one = fc.constantFrom;
+const some = (fields: Record<string, fc.Arbitrary<unknown>>) => fc.record(fields, { requiredKeys: [] });
+const joined = (...parts: fc.Arbitrary<object>[]) =>
+  fc.tuple(...parts).map((all) => Object.fromEntries(all.flatMap(Object.entries)));
+
+function accepted<Value>(result: Result<Value, unknown>): Value {
+  if (!result.ok) throw new Error(JSON.stringify(result.error));
+  return result.value;
+}
+
+function asChronos(definition: JobDefinition): object {
+  return JSON.parse(JSON.stringify(showChronosJob({ definition, progress: NO_PROGRESS })));
+}
+
+const chronosJobs = joined(
+  fc.record({ name: one("a", "SAMPLE_JOB.1"), command: one("echo 'a b'", "/bin/true") }),
+  fc.oneof(
+    fc.record({
+      schedule: one("R/2027-01-01T10:00:00Z/P1D", "R3/2027-01-01T10:00:00+02:00/PT1H", "R/2027-01-01/P1M"),
+      scheduleTimeZone: one("", "Europe/Berlin"),
+      disabled: one<unknown>(true, "false"),
+      concurrent: fc.boolean(),
+    }),
+    fc.record({ parents: one(["P_1"], ["p", "q"]) }),
+  ),
+  some({
+    shell: one<unknown>("true", false),
+    arguments: one<unknown>([], ["-v", 1]),
+    epsilon: one("PT60S", "PT2H"),
+    retries: one<unknown>(0, "5"),
+    mem: one<unknown>(16, "512", 0),
+    highPriority: fc.boolean(),
+    owner: one("", "ops@example.com"),
+    environmentVariables: one([{ name: "N", value: 1 }]),
+    uris: one(["file:///a.tgz"]),
+    fetch: one([{ uri: "file:///b", executable: "true", output_file: "c" }]),
+    constraints: one([["rack", "EQUALS", "1"]], [["rack", "like", "a.*"]]),
+    container: one<unknown>(
+      {
+        type: "docker",
+        image: "i",
+        network: "BRIDGE",
+        volumes: [{ containerPath: "/a", hostPath: "/b", mode: "ro" }],
+      },
+      { type: "MESOS", image: "i", networkInfos: [{ name: "n", labels: [{ key: "k", value: "v" }] }] },
+    ),
+  }),
+).map((json) => accepted(readChronosJob(json)));
+
+const metronomeJobs = joined(
+  fc.record({
+    id: one("a", "prod.b"),
+    run: joined(
+      one<object>({ cmd: "true" }, { args: ["a", "b"] }, { docker: { image: "i", privileged: true } }),
+      one<object>(
+        {},
+        {
+          env: { A: "1", S: { secret: "s" } },
+          secrets: { s: { source: "/s" } },
+          volumes: [{ containerPath: "f", secret: "s" }],
+        },
+      ),
+      some({
+        gpus: one(0, 1),
+        instances: one(1, 3),
+        priority: one(-1, 5),
+        role: one("batch"),
+        restart: one<object>(
+          { policy: "on_failure" },
+          { policy: "NEVER" },
+          { policy: "ON_FAILURE", backoffSeconds: 9 },
+        ),
+        artifacts: one([{ uri: "file:///a" }]),
+      }),
+    ),
+  }),
+  some({ labels: one({ team: "a" }), description: fc.string() }),
+  one<object>(
+    {},
+    { dependencies: [{ id: "p" }] },
+    { schedules: [{ id: "s", cron: "0 0/6 1-7 * MON", concurrencyPolicy: "REPLACE" }] },
+    {
+      schedules: [
+        { id: "s", cron: "0 4 1 * 1", dayMatch: "EITHER" },
+        { id: "t", interval: "R/2027-01-01T10:00/P1D" },
+      ],
+    },
+  ),
+).map((json) => accepted(readJob(json)));
+
+it("a job that either API returns is accepted back unchanged, whichever API defined it", () => {
+  fc.assert(
+    fc.property(fc.oneof(chronosJobs, metronomeJobs), (job) => {
+      expect(accepted(readJob(JSON.parse(JSON.stringify(showDefinition(job)))))).toEqual(job);
+      expect(accepted(readChronosJob(asChronos(job), () => job))).toEqual(job);
+    }),
+    { numRuns: 400 },
+  );
+});
+
+it("a Chronos job is the same when it is posted to another cluster", () => {
+  fc.assert(
+    fc.property(chronosJobs, (job) => {
+      const copy = accepted(readChronosJob(asChronos(job)));
+      expect(copy.run).toEqual(job.run);
+      expect(asChronos(copy)).toEqual(asChronos(job));
+    }),
+  );
+});
+
+it("a change through Chronos' API keeps what its format cannot express", () => {
+  const job = accepted(
+    readJob({ id: "a", run: { cmd: "x", gpus: 1 }, schedules: [{ id: "s", cron: "0 4 * * *" }] }),
+  );
+  expect(
+    accepted(readChronosJob({ ...asChronos(job), disabled: true, retries: 3 }, () => job)),
+  ).toMatchObject({
+    run: { gpus: 1, restart: { policy: "ON_FAILURE", retries: 3 } },
+    schedules: [{ cron: "0 4 * * *", enabled: false }],
+  });
+});
+
+it.each([
+  [{ executor: "/bin/e" }, "executor is not supported"],
+  [{ softError: true }, "softError is not supported"],
+  [{ cpus: "NaN" }, "cpus is no number"],
+  [{ retries: null }, "retries is null"],
+  [{ shell: "maybe" }, "shell is neither"],
+  [{ schedul: "R//P1D" }, "schedul is no field"],
+  [{ constraints: [["rack", "GROUP_BY", "2"]] }, "constraints(0) must be"],
+  [{ schedule: "R//P1D", parents: ["p"] }, "not both"],
+])("Chronos' API refuses %j by name", (fields, reason) => {
+  expect(() => accepted(readChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
+});
+
+it.each([
+  [{ cpus: Number.POSITIVE_INFINITY }, "/run/cpus"],
+  [{ mem: null }, "/run/mem"],
+  [{ ucr: { image: { id: "i", kind: "appc" } } }, "/run/ucr/image/kind"],
+  [{ ucr: { image: { id: "i" }, privileged: true } }, "/run/ucr/privileged"],
+])("Metronome's API refuses %j by name", (run, path) => {
+  expect(() => accepted(readJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
+});
