@@ -6,6 +6,7 @@ import { absolutePath, type Refusal } from "../definitions/index.ts";
 import type { Services } from "../parts.ts";
 import type { Gate } from "./access.ts";
 import type { ApiContext } from "./context.ts";
+import { queryRefusal } from "./ignored-input.ts";
 import { isAcceptable, isReadable } from "./media-types.ts";
 import { message, type Reply, refused } from "./reply.ts";
 import { type ApiRequest, clientIpOf, schemeOf } from "./request.ts";
@@ -56,6 +57,8 @@ export async function enter(
   if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
   if (body.length > 0 && !isReadable(route, headers["content-type"]))
     return message(415, "Unsupported Media Type");
+  const badQuery = queryRefusal(route, query);
+  if (badQuery !== undefined) return badQuery;
   const isByPath = BY_PATH.test(route.path) || OF_JOBS.test(route.path);
   const admission = await gate?.admit(request, route.permission, isByPath);
   if (admission?.kind === "refused") return admission.reply;

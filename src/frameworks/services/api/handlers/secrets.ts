@@ -14,7 +14,7 @@ export function listSecrets(context: ApiContext): Promise<Reply> {
     const { entries } = await store.list(SECRET_PREFIX);
     const secrets = entries
       .map((entry) => ({ name: nameOf(entry), version: entry.version }))
-      .filter(({ name }) => context.rights?.maySee?.(`/${name}`) ?? true);
+      .filter(({ name }) => context.rights?.maySee(`/${name}`) ?? true);
     return json({ secrets });
   });
 }
@@ -51,7 +51,7 @@ async function changing(
   name: string,
   action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
 ): Promise<Reply> {
-  if (context.rights?.mayChange?.(`/${name}`) === false)
+  if (context.rights?.mayChange(`/${name}`) === false)
     return message(403, `Not allowed here (change_services /${name})`);
   return await withStore(context, async (store) => {
     const { entries } = await store.list(SECRET_PREFIX);
