@@ -2,6 +2,7 @@
 // of them changed are made durable together, and only then are the effects of the batch carried out (invariant 5).
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
+import { replaceAll } from "../kernel/lists.ts";
 import type { Timer } from "../kernel/ports.ts";
 import {
   type Agent,
@@ -128,7 +129,7 @@ class AgentDriver implements Agent {
     this.#core.now = this.#moment();
     sweepSandboxes(this.#core);
     resumeVolumes(this.#core);
-    this.#inputs.unshift(...found);
+    replaceAll(this.#inputs, [...found, ...this.#inputs]);
     await this.#pump();
     this.#watchDisks();
     this.#link.start();

@@ -3,6 +3,7 @@
 // then a msgpack list of [key, record or null]. A torn end is cut off; damage before the end is refused. The file goes on
 // with zeros: room that is taken before it is needed, so that what becomes of tasks can be written down on a full disk.
 import { Packr } from "msgpackr";
+import { maxOf } from "../kernel/lists.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32 } from "./crc32.ts";
 import { CHECKPOINT_COMPACT_BYTES_MIN, CHECKPOINT_FRAME_BYTES_MAX, CHECKPOINT_ROOM_BYTES } from "./limits.ts";
@@ -41,7 +42,7 @@ export interface Checkpoints {
 export async function openCheckpoints(disk: Disk, roomAgain?: () => Promise<void>): Promise<Checkpoints> {
   await disk.makeDirectory(FOLDER);
   const generations = (await disk.list(FOLDER)).map(generationOf).filter((n) => n > 0);
-  const newest = Math.max(1, ...generations);
+  const newest = maxOf(generations, 1);
   const file = await disk.open(pathOf(newest));
   await disk.syncDirectory(FOLDER);
   const journal = new Journal(disk, file, newest, roomAgain);

@@ -2,6 +2,7 @@
 // until it ends. Which refusals make a filter, and for how long, is for the state to say.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
+import { minOf } from "../kernel/lists.ts";
 import { offerableTo, replaceFilters } from "./blocking.ts";
 import { cancelExpiry, scheduleExpiry, takeDueBucket } from "./expiries.ts";
 import { FILTERS_PER_AGENT_COUNT_MAX } from "./limits.ts";
@@ -90,7 +91,7 @@ export function sharedWith(
 /** Drops the filter that ends first if there are as many as there may be. */
 function withRoomForOne(filters: Filter[]): Filter[] {
   if (filters.length < FILTERS_PER_AGENT_COUNT_MAX) return filters;
-  const first = Math.min(...filters.map((filter) => filter.until));
+  const first = minOf(filters.map((filter) => filter.until));
   const index = filters.findIndex((filter) => filter.until === first);
   return filters.filter((_filter, at) => at !== index);
 }

@@ -4,6 +4,7 @@
 // For each name of a scalar: a role lacks what its guarantee exceeds what it consumes; the tree of roles together needs
 // the larger of a role's own lack and its children's needs, summed over the top. What is free beyond all needs is surplus.
 import { asId, type RoleName } from "../kernel/ids.ts";
+import { pushAll } from "../kernel/lists.ts";
 import type { Amounts } from "./amounts.ts";
 import { roleOf } from "./lookups.ts";
 import { countsAgainstQuota, isWithin, type MetaReader } from "./meta.ts";
@@ -132,10 +133,10 @@ export class QuotaRoom {
       const { name, meta, value } = resource;
       if (value.kind !== "scalar") continue;
       if (!this.#counts(meta)) {
-        bounds.push(...this.#limitsExceeded(role, resource, agent));
+        pushAll(bounds, this.#limitsExceeded(role, resource, agent));
         continue;
       }
-      bounds.push(...limitsExceeded(node, name, value.millis));
+      pushAll(bounds, limitsExceeded(node, name, value.millis));
       const needed = this.#needs.get(name) ?? 0;
       const free = this.#free.get(name) ?? 0;
       const isHeldBack = needed > 0 && Math.max(0, free - needed) + lackOf(node, name) < value.millis;

@@ -3,6 +3,7 @@
 // can be brought up to date instead of a new one being made: little has changed then, and what is in order stays where
 // it is.
 import { compareText } from "../kernel/ids.ts";
+import { replaceAll } from "../kernel/lists.ts";
 import { type Draws, drawsFor } from "./draws.ts";
 import type { AllocateOptions, AllocatorState } from "./model.ts";
 import {
@@ -67,8 +68,8 @@ export function rank(
 
 /** Brings the lists into the order that they have by now. */
 function settle({ turns }: Ranking): void {
-  for (const [list, order] of turns.roles) list.splice(0, list.length, ...order);
-  for (const [list, order] of turns.frameworks) list.splice(0, list.length, ...order);
+  for (const [list, order] of turns.roles) replaceAll(list, order);
+  for (const [list, order] of turns.frameworks) replaceAll(list, order);
 }
 
 /**

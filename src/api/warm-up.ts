@@ -15,6 +15,7 @@ import {
   type OfferId,
   type RoleName,
 } from "../kernel/ids.ts";
+import { pushAll } from "../kernel/lists.ts";
 import type { Clock } from "../kernel/ports.ts";
 import { decodeEntry, encodeEntry, eventsBytesAtMost } from "../state/codec.ts";
 import type { Command, Context } from "../state/commands.ts";
@@ -122,7 +123,7 @@ export class WarmUp {
     const effects: Effect[] = [];
     for (const event of decision.events) {
       evolve(this.#state, event, NOW);
-      effects.push(...effectsOf(event, this.#state));
+      pushAll(effects, effectsOf(event, this.#state));
     }
     for (const effect of effects) {
       if (effect.to === "agent" && effect.message.kind === "run") runs.add(effect.message);

@@ -1,6 +1,7 @@
 // `tepui certificates`: those by which callers and agents are known, and withdrawing them.
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { pushAll } from "../kernel/lists.ts";
 import {
   leaderJson,
   type OperatorFlags,
@@ -70,7 +71,7 @@ async function revoke(which: readonly string[], flags: OperatorFlags): Promise<v
   for (const each of which) {
     const body = JSON.stringify({ certificate: await contentOf(each) });
     const answer = await tellLeader(flags, "POST", "/tepui/v1/revoked-certificates", body);
-    revoked.push(...(JSON.parse(answer) as { readonly revoked: readonly CertificateView[] }).revoked);
+    pushAll(revoked, (JSON.parse(answer) as { readonly revoked: readonly CertificateView[] }).revoked);
   }
   if (flags.json === true) printJson(revoked);
   else print(revoked.map(({ id, name }) => `${id} of ${name} is revoked`));

@@ -3,6 +3,7 @@
 import type { PastEntry } from "../debugger/index.ts";
 import { describeEvent, shownEvent } from "../debugger/index.ts";
 import { readableEvent } from "../host/readable-statuses.ts";
+import { minOf } from "../kernel/lists.ts";
 import type { Names } from "./debug-names.ts";
 import type { Reply } from "./debug-session.ts";
 
@@ -40,7 +41,7 @@ export function entryReply(
   const { index, content } = entry;
   const lines = events.map(({ text }, i) => `${marked.has(i) ? ">" : " "} ${names.in(text)}`);
   // What is pointed at is seen, wherever it stands in a long entry.
-  const from = Math.max(0, Math.min(...marked, lines.length) - EVENTS_SHOWN_MAX / 2);
+  const from = Math.max(0, minOf(marked, lines.length) - EVENTS_SHOWN_MAX / 2);
   const begin = lines.length <= EVENTS_SHOWN_MAX || marked.size === 0 ? 0 : from;
   const shown = lines.slice(begin, begin + EVENTS_SHOWN_MAX);
   const more = lines.length - shown.length;

@@ -7,6 +7,7 @@ import {
   type PastEntry,
   type Stop,
 } from "../debugger/index.ts";
+import { maxOf } from "../kernel/lists.ts";
 import { entryReply, timeText } from "./debug-looks.ts";
 import { entryAt, learnNames, type NamedStop, type Reply, type Session, stopOf } from "./debug-session.ts";
 
@@ -85,7 +86,7 @@ function meantIn({ content }: PastEntry, { events }: Stop): ReadonlySet<number> 
 }
 
 export function keep(session: Session, stop: NamedStop): Reply {
-  const number = Math.max(0, ...session.stops.keys()) + 1;
+  const number = maxOf(session.stops.keys(), 0) + 1;
   session.stops.set(number, stop);
   return { json: { number, text: stop.text }, lines: [`${number}  ${stop.text}`] };
 }

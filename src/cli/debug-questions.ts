@@ -1,6 +1,7 @@
 // Questions about the moment at which a debugger stands, and about stretches of the log.
 import { bisect, differencesOf, differenceText, entriesUpTo, isMeant, sightOf } from "../debugger/index.ts";
 import { exportSlice } from "../host/log-slice.ts";
+import { pushAll } from "../kernel/lists.ts";
 import { encodeSnapshot } from "../state/snapshot.ts";
 import { eventsOf, type ShownEvent } from "./debug-looks.ts";
 import { moved } from "./debug-moves.ts";
@@ -60,8 +61,9 @@ export async function eventsReply(session: Session, rest: string): Promise<Reply
   for await (const entry of entriesUpTo(session.history.past, session.at)) {
     const isWanted = entry.content.events.map((event) => test === null || isMeant(event, test));
     if (isWanted.includes(true))
-      found.push(
-        ...eventsOf(entry)
+      pushAll(
+        found,
+        eventsOf(entry)
           .filter((_, i) => isWanted[i])
           .reverse(),
       );

@@ -1,4 +1,5 @@
 // The keys by which somebody leaves a terminal without ending what runs in it, in docker's words: `ctrl-p,ctrl-q`.
+import { pushAll } from "../kernel/lists.ts";
 
 /** @throws Error that says how they are written */
 export function readKeys(text: string): Uint8Array {
@@ -28,7 +29,7 @@ export class KeyWatch {
     const rest: number[] = [];
     for (const key of typed) {
       if (key !== this.#keys[this.#seen]) {
-        rest.push(...this.#keys.subarray(0, this.#seen));
+        pushAll(rest, this.#keys.subarray(0, this.#seen));
         this.#seen = 0;
       }
       if (key !== this.#keys[this.#seen]) rest.push(key);

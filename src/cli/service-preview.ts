@@ -19,6 +19,7 @@ import {
 } from "../frameworks/services/definitions/index.ts";
 import { NULL_NUMBER } from "../frameworks/services/definitions/reader.ts";
 import type { RunSpec, Wanted } from "../frameworks/services/model.ts";
+import { pushAll } from "../kernel/lists.ts";
 import type { Result } from "../kernel/result.ts";
 import { refusalText, type ServicesClient } from "./service-client.ts";
 import type { WantedItem } from "./service-files.ts";
@@ -85,7 +86,10 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
       ? withSameVolumes(after, edit.value.change(after, new Date(0).toISOString()))
       : edit;
     if (edit.ok)
-      ignored.push(...ignoredOf(edit.value.unknown).map((each) => ({ ...each, place: item.place })));
+      pushAll(
+        ignored,
+        ignoredOf(edit.value.unknown).map((each) => ({ ...each, place: item.place })),
+      );
     if (changed.ok) after = changed.value;
     else problems.push(`${item.place}: ${refusalText(changed.error.body)}`);
   }

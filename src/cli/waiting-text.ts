@@ -1,6 +1,7 @@
 // What a task that is not started yet waits for, in one sentence, out of the report of `tepui why`.
 import { parse } from "../allocator/index.ts";
 import { agentName, boundText, refusalText } from "../host/why-text.ts";
+import { minOf } from "../kernel/lists.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
 
 type Report = Readable<WhyReport>;
@@ -67,7 +68,7 @@ function portsIn(resources: string): readonly number[] {
 
 function tooLarge(agents: readonly Agent[], wanted: ReadonlyMap<string, number>): WaitingFor {
   const short = [...wanted].flatMap(([name, amount]) => {
-    const least = Math.min(...agents.map(({ lacksTotal }) => amountsIn(lacksTotal).get(name) ?? 0));
+    const least = minOf(agents.map(({ lacksTotal }) => amountsIn(lacksTotal).get(name) ?? 0));
     return least > 0 ? [{ name, amount, largest: Math.round((amount - least) * 1_000) / 1_000 }] : [];
   });
   const text =

@@ -104,19 +104,19 @@ export const AGENT_PATHS = [
 export type AgentPath = (typeof AGENT_PATHS)[number]["path"];
 
 function view<Type extends string>(type: Type, needs: readonly Permission[]): CallRow<Type> {
-  return { type, ...rows.view(...needs) };
+  return { type, ...rows.view(), needs };
 }
 
 function list<Type extends string>(type: Type, needs: readonly Permission[]): CallRow<Type> {
-  return { type, ...rows.list(...needs), wantsRecovery: true };
+  return { type, ...rows.list(), needs, wantsRecovery: true };
 }
 
 function question<Type extends string>(type: Type, needs: readonly Permission[]): CallRow<Type> {
-  return { type, ...rows.question(...needs) };
+  return { type, ...rows.question(), needs };
 }
 
 function order<Type extends string>(type: Type, needs: readonly Permission[]): CallRow<Type> {
-  return { type, ...rows.order(...needs) };
+  return { type, ...rows.order(), needs };
 }
 
 function onContainer<Type extends string>(row: CallRow<Type>): CallRow<Type> {

@@ -1,5 +1,7 @@
 // Messages that are put together from parts: fields whose bytes are there already, in pieces that may be parts of other
 // messages too, and fields that are encoded now. The result is what encoding the whole message at once would give.
+
+import { pushAll } from "../kernel/lists.ts";
 import { writeJsonField, writeJsonItem } from "./json-encode.ts";
 import { protobufFieldHead, writeProtobufField } from "./protobuf-encode.ts";
 import type { FieldDescriptor, MessageType, UntypedMessage } from "./schema.ts";
@@ -61,7 +63,7 @@ const protobufComposer: Composer = {
       if (own === undefined) pieces.push(writeProtobufField(field, (rest as UntypedMessage)[field.name]));
       else {
         if (field.label !== "repeated") pieces.push(protobufFieldHead(field, lengthOf(own)));
-        pieces.push(...own);
+        pushAll(pieces, own);
       }
     }
     return pieces.filter(({ length }) => length > 0);

@@ -1,5 +1,6 @@
 // Answers about any moment of the log: the state then, what happened in between, and by what a moment is found again.
 import { contentOf, describeEvent, namesOne, shownEvent } from "../debugger/index.ts";
+import { pushAll } from "../kernel/lists.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -133,7 +134,10 @@ export class Historian {
     for (const each of this.#stretches()) {
       if (each.wallMax < from || each.wallMin > to) continue;
       const marks = await this.#marksOf(each);
-      found.push(...marks.filter(({ wall }) => wall >= from && wall <= to));
+      pushAll(
+        found,
+        marks.filter(({ wall }) => wall >= from && wall <= to),
+      );
     }
     return thinned(found, Math.min(count, MARKS_ANSWERED_MAX));
   }

@@ -2,6 +2,7 @@
 // copies of the hard state, every snapshot, and the state itself: entries are replayed from snapshot to snapshot, and
 // the digests compared that the cluster recorded. Nothing is changed.
 import { evolveBy, stateOf } from "../debugger/index.ts";
+import { pushAll } from "../kernel/lists.ts";
 import type { LogPoint } from "../log/index.ts";
 import { LogDamage, openSnapshot, readHardStateFile } from "../log/index.ts";
 import type { Entry } from "../state/codec.ts";
@@ -47,7 +48,10 @@ export async function verifyLog(
 ): Promise<Verified> {
   const survey = await surveyOf(dataDirectory);
   const problems = [...survey.problems];
-  problems.push(...(await checkHardState(dataDirectory)), ...(await checkSnapshots(dataDirectory, survey)));
+  pushAll(problems, [
+    ...(await checkHardState(dataDirectory)),
+    ...(await checkSnapshots(dataDirectory, survey)),
+  ]);
   const replaying = new Replaying(dataDirectory, survey);
   try {
     for await (const record of effectiveEntries(dataDirectory)) {

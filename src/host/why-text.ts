@@ -1,4 +1,6 @@
 // The report of `tepui why` in words, from general to particular: what is asked about, its turn, then agent by agent.
+
+import { pushAll } from "../kernel/lists.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
 import { orderText } from "./order-text.ts";
 
@@ -19,9 +21,18 @@ export function whyText(report: Report): readonly string[] {
   const lines = [...aboutFramework(report), ...aboutTask(report)];
   // A task that runs has what it asked for: of offers, only its framework's own are in question.
   if (report.roles !== null && report.task?.state !== "TASK_RUNNING")
-    lines.push("", ...report.roles.flatMap((role) => aboutRole(role, report.at)), "", ...aboutAgents(report));
+    pushAll(lines, [
+      "",
+      ...report.roles.flatMap((role) => aboutRole(role, report.at)),
+      "",
+      ...aboutAgents(report),
+    ]);
   if (report.orders !== undefined)
-    lines.push("", "Operators have asked for:", ...report.orders.map((order) => `  ${orderText(order)}`));
+    pushAll(lines, [
+      "",
+      "Operators have asked for:",
+      ...report.orders.map((order) => `  ${orderText(order)}`),
+    ]);
   return lines;
 }
 
@@ -109,8 +120,9 @@ function aboutAgents(report: Report): string[] {
   const lines: string[] = [summary(report), ...down];
   for (const kind of VERDICT_KINDS) {
     const alike = agents.filter(({ verdict }) => verdict.kind === kind);
-    lines.push(
-      ...shown(
+    pushAll(
+      lines,
+      shown(
         alike.map(
           (agent) => `  ${agentName(agent, agents)}: ${aboutAgent(agent, report)}${plannedText(agent)}`,
         ),

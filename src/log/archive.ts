@@ -1,6 +1,8 @@
 // Keeps what compaction would delete: files are moved into the archive's folder at once, and compressed there one piece
 // after the other while the log goes on. The oldest go first when there is too much or they are too old. A fault of the
 // archive costs history, never the log, and it is tried again (archive-health.ts).
+
+import { maxOf } from "../kernel/lists.ts";
 import type { Clock, Disk, Tracer } from "../kernel/ports.ts";
 import { type ArchiveHealth, HealthOfArchive, isNoSpaceError } from "./archive-health.ts";
 import { packFile, sizeOf, withFile } from "./archive-packing.ts";
@@ -80,7 +82,10 @@ export class Archive {
     const { disk, directory } = this.#place;
     const path = `${directory}/${snapshotName(point)}`;
     const snapshots = this.#files.filter(({ file }) => file.kind === "snapshot");
-    const newest = Math.max(0, ...snapshots.map(({ file }) => file.order));
+    const newest = maxOf(
+      snapshots.map(({ file }) => file.order),
+      0,
+    );
     const archived = this.#files.filter(({ file }) => file.kind === "segment").map(({ file }) => file.detail);
     const begun = [...archived, ...segments.map(({ firstIndex }) => firstIndex)];
     if (begun.some((index) => index > newest && index <= point.index))

@@ -1,5 +1,6 @@
 // The group that the log belongs to, as its owner says: a name that is still known when the log itself is damaged. One sector,
 // replaced as a whole; one that cannot be read says nothing. What the name means is not the log's.
+import { encodedOf } from "../kernel/encoded.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
 import { SECTOR_BYTES } from "./format.ts";
@@ -62,7 +63,7 @@ function decode(bytes: Uint8Array): string | undefined {
   if (bytes.length < SECTOR_BYTES || !MAGIC.every((byte, at) => bytes[at] === byte)) return undefined;
   const checksum = new DataView(bytes.buffer, bytes.byteOffset).getUint32(CHECKSUM_AT, true);
   if (checksum !== crc32c(bytes, 0, CHECKSUM_AT) || bytes[VERSION_AT] !== GROUP_VERSION) return undefined;
-  const name = String.fromCharCode(...bytes.subarray(NAME_AT, NAME_AT + (bytes[LENGTH_AT] ?? 0)));
+  const name = encodedOf(bytes.subarray(NAME_AT, NAME_AT + (bytes[LENGTH_AT] ?? 0)));
   return isGroupName(name) ? name : undefined;
 }
 

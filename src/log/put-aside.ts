@@ -1,5 +1,7 @@
 // Files that are damaged are kept for a while under another name, so that an operator can look at them. Nothing reads
 // them again.
+
+import { maxOf } from "../kernel/lists.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { salvage } from "./salvage.ts";
 
@@ -20,7 +22,7 @@ export class PutAside {
 
   static async begin(disk: Disk, directory: string): Promise<PutAside> {
     const numbers = (await disk.list(directory)).map(numberOf);
-    return new PutAside(disk, directory, Math.max(0, ...numbers));
+    return new PutAside(disk, directory, maxOf(numbers, 0));
   }
 
   /** Durable only after the folder is synced. */

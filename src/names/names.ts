@@ -141,7 +141,8 @@ class Cluster {
     framework.tasks.delete(id);
     const facts = task === null ? null : readTask(task, this.#sources);
     if (task === null || facts === null) return;
-    const named = new NamedTask(id, ...this.#atAgent(task.agentId, facts), framework);
+    const [agentId, ownFacts] = this.#atAgent(task.agentId, facts);
+    const named = new NamedTask(id, agentId, ownFacts, framework);
     framework.tasks.set(id, named);
     this.zone.add(named);
   }

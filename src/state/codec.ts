@@ -1,6 +1,7 @@
 // Log entries as bytes: format version, the times, events. Decoding is total: damage, an unknown format and an
 // unknown kind of event are values that say what is wrong and which version is needed.
 import { asWallMillis, type Millis, type WallMillis } from "../kernel/ids.ts";
+import { pushAll } from "../kernel/lists.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { isLaunches, launchesTogether, separateLaunches } from "./codec/launches.ts";
 import { packedBytesAtMost } from "./codec/packed-size.ts";
@@ -137,7 +138,7 @@ function entryOf({ version, time, wall }: Times, events: readonly unknown[]): Re
     if (isLaunches(raw)) {
       const launched = separateLaunches(raw);
       if (launched === null) return err(malformed("launches that are written together are not whole"));
-      decoded.push(...launched);
+      pushAll(decoded, launched);
       continue;
     }
     const event = decodeEvent(raw, version);

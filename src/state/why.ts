@@ -11,6 +11,7 @@ import {
   sum,
 } from "../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
+import { pushAll } from "../kernel/lists.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { machineText, plannedFor } from "./machines.ts";
@@ -137,7 +138,10 @@ export function findSubjects(
     const task = tasks.find((each) => each.id === text);
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
     const called = tasks.filter((each) => each !== task && isCalled(each));
-    named.push(...called.map((each) => ({ frameworkId: id, taskId: each.id })));
+    pushAll(
+      named,
+      called.map((each) => ({ frameworkId: id, taskId: each.id })),
+    );
     if (called.length === 0 && spec.name === `${RUN_PREFIX}${text}`) named.push({ frameworkId: id });
   }
   const found = [...exact, ...named];

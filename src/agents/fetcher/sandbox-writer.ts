@@ -29,7 +29,7 @@ export class SandboxWriter {
   async folder(path: string): Promise<string> {
     const parts = partsOf(path);
     await this.#makeFolders(parts, path);
-    return join(this.#root, ...parts);
+    return join(this.#root, parts.join("/"));
   }
 
   /** In place of what file or link has the name. @returns its absolute path */
@@ -60,7 +60,7 @@ export class SandboxWriter {
     const parts = partsOf(target);
     await this.#makeFolders(parts.slice(0, -1), target);
     const place = await this.#placeFor(path);
-    await link(join(this.#root, ...parts), place);
+    await link(join(this.#root, parts.join("/")), place);
   }
 
   async *#allowed(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -76,7 +76,7 @@ export class SandboxWriter {
     const name = parts.at(-1);
     if (name === undefined) throw new Error(`"${path}" names no file`);
     await this.#makeFolders(parts.slice(0, -1), path);
-    const place = join(this.#root, ...parts);
+    const place = join(this.#root, parts.join("/"));
     await unlink(place).catch((error: unknown) => {
       if (hasCode(error, "EISDIR", "EPERM")) throw new Error(`"${path}" is a folder already`);
       if (!hasCode(error, "ENOENT")) throw error;

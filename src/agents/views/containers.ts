@@ -7,6 +7,7 @@ import type {
   ResourceStatistics,
 } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { MEASURED_AT_ONCE_MAX } from "../limits.ts";
 import { type ContainerRecord, isTerminal } from "../records.ts";
 import { containerStatus } from "../statuses.ts";
@@ -46,7 +47,7 @@ export async function shownContainers(
   const shown: ShownContainer[] = [];
   for (let i = 0; i < running.length; i += MEASURED_AT_ONCE_MAX) {
     const some = running.slice(i, i + MEASURED_AT_ONCE_MAX);
-    shown.push(...(await Promise.all(some.map((container) => shownContainer(facts, container, usage)))));
+    pushAll(shown, await Promise.all(some.map((container) => shownContainer(facts, container, usage))));
   }
   return shown;
 }

@@ -115,8 +115,8 @@ export class History {
     this.restore(number, record);
   }
 
-  #forget(...gone: readonly (Numbered<unknown> | undefined)[]): void {
-    for (const each of gone) if (each !== undefined) this.#save(pastKey(each.number), null);
+  #forget(gone: Numbered<unknown> | undefined): void {
+    if (gone !== undefined) this.#save(pastKey(gone.number), null);
   }
 
   #keepTask(containerId: ContainerId, task: Numbered<Task>): void {
@@ -148,7 +148,7 @@ export class History {
   }
 
   #forgetExecutors(executors: readonly KeptExecutor[]): void {
-    for (const executor of executors) this.#forget(executor, ...executor.tasks);
+    for (const executor of executors) for (const gone of [executor, ...executor.tasks]) this.#forget(gone);
   }
 }
 

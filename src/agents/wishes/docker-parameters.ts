@@ -1,6 +1,7 @@
 // DockerInfo.parameters: options of `docker run`, each read into the same wishes as what Mesos' own messages ask for.
 // docs/containers.md lists them.
 import type { Parameter } from "../../contract/types.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { isNetworkParameter } from "../networks/wishes.ts";
 import { capabilityNamed } from "./capabilities.ts";
 import { readMountOption } from "./docker-mounts.ts";
@@ -119,7 +120,7 @@ function readCapability(value: string, list: string[]): string | undefined {
   const names = value.split(",").map(capabilityNamed);
   const known = names.filter((name) => name !== undefined);
   if (known.length < names.length) return 'a capability such as "NET_ADMIN"';
-  list.push(...known);
+  pushAll(list, known);
   return undefined;
 }
 

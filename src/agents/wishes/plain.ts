@@ -1,4 +1,6 @@
 // What plain processes, which see the machine as it is, can do of all that: folders as links, limits, and what is so anyway.
+
+import { pushAll, replaceAll } from "../../kernel/lists.ts";
 import type { Draft } from "./draft.ts";
 import type { LinuxWishes, Mount } from "./types.ts";
 
@@ -19,9 +21,12 @@ export function forPlainProcess(draft: Draft): Draft {
   // A process without container is neither confined nor apart from the others.
   if (linux.seccomp === "unconfined") delete linux.seccomp;
   const wished = Object.entries(NEEDS_IMAGE).filter(([key]) => linux[key as keyof LinuxWishes] !== undefined);
-  draft.faults.push(...wished.map(([, name]) => `${name} ${WHY}`));
+  pushAll(
+    draft.faults,
+    wished.map(([, name]) => `${name} ${WHY}`),
+  );
   const mounts = draft.mounts.filter((mount) => !isThere(mount));
-  draft.mounts.splice(0, draft.mounts.length, ...mounts);
+  replaceAll(draft.mounts, mounts);
   for (const mount of mounts) {
     const fault = faultOf(mount);
     if (fault !== null) draft.faults.push(`${fault} ${WHY}`);

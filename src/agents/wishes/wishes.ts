@@ -1,5 +1,6 @@
 // Everything that a task's or executor's messages wish of its container, read once; and what of it cannot be done here.
 import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { networkAsked } from "../networks/wishes.ts";
 import { changedCapabilities } from "./capabilities.ts";
 import { readParameters } from "./docker-parameters.ts";
@@ -23,7 +24,7 @@ export function wishesOf(
 ): Wishes {
   const draft = newDraft();
   const { variables, faults } = variablesOf(command);
-  draft.faults.push(...faults);
+  pushAll(draft.faults, faults);
   Object.assign(draft.environment, variables);
   if (container !== undefined) readContainer(container, sandboxes, draft);
   if (!hasImage) return forPlainProcess(draft);

@@ -4,6 +4,7 @@ import { messageTypes } from "../../contract/message-types.ts";
 import type { FieldDescriptor, MessageDescriptor } from "../../contract/schema.ts";
 import type { MasterResponseGetState } from "../../contract/types.ts";
 import { present } from "../../kernel/assert.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
 import { plannedFor } from "../../state/machines.ts";
 import type { Executor, Framework, Offer, Task } from "../../state/model.ts";
@@ -64,7 +65,7 @@ export class OperatorLists {
     for (const framework of moment.frameworks) {
       const kind = this.#kind(FIELDS.executors, (each: Executor) => executorView(each, framework.id));
       const own = yield* this.#kept.of(framework.executors, moment.executorsOf(framework), kind);
-      pieces.push(...own);
+      pushAll(pieces, own);
     }
     return this.composer.message(messageTypes.MasterResponseGetExecutors, {}, { executors: pieces });
   }
@@ -117,11 +118,11 @@ export class OperatorLists {
     const completed: Uint8Array[] = [];
     for (const each of moment.frameworks) {
       const whole = yield* this.#framework(moment, cluster, each);
-      frameworks.push(...this.composer.listed(FIELDS.frameworks, whole));
+      pushAll(frameworks, this.composer.listed(FIELDS.frameworks, whole));
     }
     for (const each of moment.completedFrameworks) {
       const whole = yield* this.#framework(moment, cluster, each);
-      completed.push(...this.composer.listed(FIELDS.completedFrameworks, whole));
+      pushAll(completed, this.composer.listed(FIELDS.completedFrameworks, whole));
     }
     const parts = { frameworks, completed_frameworks: completed };
     return this.composer.message(MasterResponseGetFrameworks, {}, parts);

@@ -1,5 +1,6 @@
 // GET /state, and its parts /slaves and /frameworks: long lists out of pages that are kept from answer to answer.
 import { type Pieces, TextPieces } from "../../contract/composed.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
 import { isOfferable } from "../../state/evolve/availability.ts";
 import type { Framework, Leader, Offer, Task } from "../../state/model.ts";
@@ -107,7 +108,7 @@ export class LegacyState {
       };
       const shown = frameworkOf(framework, cluster.usage.of(framework.id), moment.executorsOf(framework));
       moment.leave(framework);
-      pieces.push(COMMA, ...objectWith(shown, lists));
+      pushAll(pieces, [COMMA, ...objectWith(shown, lists)]);
       yield;
     }
     return pieces;

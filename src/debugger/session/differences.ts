@@ -1,4 +1,6 @@
 // What is different between two moments, thing by thing: what came, what went, and what is otherwise now.
+
+import { maxOf } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
 import { FACTS, TABLES, type Value } from "./tables.ts";
@@ -45,7 +47,7 @@ export function sightOf(state: ClusterState): Sight {
   }
   for (const store of state.stores.all.values()) {
     const versions = [...store.entries.values()].map(({ version }) => version);
-    const fields = { keys: versions.length, version: Math.max(0, ...versions) };
+    const fields = { keys: versions.length, version: maxOf(versions, 0) };
     seen.set(`store ${storeIdOf(store)}`, { what: "store", id: store.name, fields });
   }
   const { size } = state.offers;

@@ -1,5 +1,7 @@
 // Shares and waiting tasks over time as a picture: what happened, the recorded policy simulated, and the other policy, one
 // below the other, in SVG 1.1. How alike the first two are shows how far to trust the third.
+
+import { maxOf } from "../../kernel/lists.ts";
 import type { Figures, Row } from "./figures.ts";
 import type { WhatifReport } from "./whatif.ts";
 
@@ -36,7 +38,10 @@ export function sharesSvg(report: WhatifReport): string {
     [report.other, "other policy, simulated"],
   ];
   const roles = shownRoles(runs.map(([figures]) => figures));
-  const most = Math.max(1, ...runs.flatMap(([{ rows }]) => roleRows(rows).map(peakOf)));
+  const most = maxOf(
+    runs.flatMap(([{ rows }]) => roleRows(rows).map(peakOf)),
+    1,
+  );
   const largest = LINES * Math.ceil(most / LINES);
   const height = runs.length * PANEL_HEIGHT + 10;
   return [

@@ -1,4 +1,5 @@
 // The clocks of a time zone: how far they are from UTC, when they are turned, and when they show a certain time.
+import { minOf } from "../../kernel/lists.ts";
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
@@ -36,7 +37,7 @@ export class TimeZone {
     const before = shown - this.offsetAt(shown - DAY_MS);
     const after = shown - this.offsetAt(shown + DAY_MS);
     const times = [before, after].filter((at) => this.shownAt(at) === shown);
-    if (times.length > 0) return Math.min(...times);
+    if (times.length > 0) return minOf(times);
     return this.turnBetween(shown - DAY_MS, shown + DAY_MS) ?? before;
   }
 

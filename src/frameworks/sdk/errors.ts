@@ -33,5 +33,5 @@ Object.defineProperty(FrameworkError, Symbol.hasInstance, { value: hasInstance }
 /** Classes that extend it inherit this, and have only instances of their own. */
 function hasInstance(this: unknown, value: unknown): boolean {
   if (this === FrameworkError) return value instanceof Error && MARK in value;
-  return Reflect.apply(Function.prototype[Symbol.hasInstance], this, [value]);
+  return Function.prototype[Symbol.hasInstance].call(this, value);
 }

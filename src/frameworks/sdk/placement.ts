@@ -1,5 +1,6 @@
 // Which of the waiting tasks go on which of the offers: first fit, dealt out in turn, so that they spread over agents.
 import type { Offer } from "../../contract/types.ts";
+import { maxOf } from "../../kernel/lists.ts";
 import { TASKS_PER_ACCEPT_MAX } from "./limits.ts";
 import { OfferedPorts } from "./ports.ts";
 import type { TaskRequest } from "./task-request.ts";
@@ -74,7 +75,7 @@ export function whyNoneFits(request: TaskRequest, offers: readonly Offer[]): str
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; nothing is offered`;
-  const largest = (name: string): number => Math.max(...offers.map((offer) => amountOf(offer, name)));
+  const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
   return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
 }
 

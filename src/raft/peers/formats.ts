@@ -5,6 +5,7 @@
 // So whoever listens for announcements says so in a way that those pass over: it greets twice in the same words. They
 // greet again only when the words have changed.
 import type { MemberId } from "../../kernel/ids.ts";
+import { minOf } from "../../kernel/lists.ts";
 import { FrameReader, FrameWriter } from "./wire-buffer.ts";
 
 /** What members read that announce nothing. */
@@ -51,6 +52,6 @@ export class Formats {
     const formats = members.map((member) =>
       member === self ? this.own : (this.announced.get(member) ?? OLDEST_FORMAT),
     );
-    return Math.min(this.own, ...formats);
+    return minOf(formats, this.own);
   }
 }

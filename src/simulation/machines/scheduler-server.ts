@@ -88,18 +88,18 @@ export class SchedulerServer {
     frame: Uint8Array,
   ): Promise<void> {
     const [number, streamId, encoding, body] = unpack(frame) as CallFrame;
-    const reply = (status: number, text = ""): void =>
+    const reply = ([status, text = ""]: readonly [number, string?]): void =>
       sendTo(from.connection, ["answer", number, status, text]);
-    if (!this.#context.isLeading()) return reply(...this.#elsewhere());
+    if (!this.#context.isLeading()) return reply(this.#elsewhere());
     const decoded = decode(encoding, body);
-    if (!decoded.ok) return reply(400, decoded.error);
+    if (!decoded.ok) return reply([400, decoded.error]);
     const problem = problemOfCall(decoded.value);
-    if (problem !== null) return reply(400, problem);
-    if (decoded.value.type !== "SUBSCRIBE") return reply(...(await this.#carryOut(decoded.value, streamId)));
+    if (problem !== null) return reply([400, problem]);
+    if (decoded.value.type !== "SUBSCRIBE") return reply(await this.#carryOut(decoded.value, streamId));
     const stream = this.#newStream(from, encoding);
     streams.push(stream);
     const refusal = await this.#subscribe(decoded.value, stream);
-    if (refusal !== null) reply(...refusal);
+    if (refusal !== null) reply(refusal);
   }
 
   #newStream(from: Pick<Stream, "connection" | "beats">, encoding: Encoding): Stream {

@@ -39,7 +39,7 @@ function replace(owner: object, name: string, virtual: Virtual): object {
   const real = Reflect.get(owner, name) as Action;
   const chosen = function (this: unknown, ...words: never[]): unknown {
     const process = processHere();
-    return process === undefined ? Reflect.apply(real, this, words) : virtual(process, ...words);
+    return process === undefined ? real.call(this, ...words) : virtual(process, ...words);
   };
   put(owner, name, Object.assign(chosen, real));
   return chosen;

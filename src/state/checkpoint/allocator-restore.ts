@@ -12,6 +12,7 @@ import { noteOfferable } from "../../allocator/offerable-sums.ts";
 import { equal, NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
 import { parentOf } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { type Draft, type Entries, fill, mark, owner, type Reader } from "./draft.ts";
 import { TAGS } from "./unit.ts";
 
@@ -57,12 +58,15 @@ export const allocatorReaders: readonly (readonly [number, Reader])[] = [
   [TAGS.quotas, ({ state }, roles: readonly RoleName[]) => mark(state.allocator.quotas, roles)],
   [TAGS.totals, ({ state }, list: Entries<string, number>) => fill(state.allocator.totals, list)],
   [TAGS.withFree, ({ state }, ids: readonly AgentId[]) => mark(state.allocator.withFree, ids)],
-  [TAGS.heap, ({ state }, moments: readonly Millis[]) => void state.allocator.expiries.heap.push(...moments)],
+  [
+    TAGS.heap,
+    ({ state }, moments: readonly Millis[]) => void pushAll(state.allocator.expiries.heap, moments),
+  ],
   [TAGS.bucket, addBucket],
-  [TAGS.bucketAgents, (draft, ids: readonly AgentId[]) => void owner(draft.bucket).agentIds.push(...ids)],
+  [TAGS.bucketAgents, (draft, ids: readonly AgentId[]) => void pushAll(owner(draft.bucket).agentIds, ids)],
   [
     TAGS.bucketClients,
-    (draft, numbers: readonly ClientNumber[]) => void owner(draft.bucket).clients.push(...numbers),
+    (draft, numbers: readonly ClientNumber[]) => void pushAll(owner(draft.bucket).clients, numbers),
   ],
   [TAGS.allocatorAgent, addAgent],
 ];

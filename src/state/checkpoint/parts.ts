@@ -10,6 +10,7 @@ import type {
   FrameworkEntry,
   RoleEntry,
 } from "../../allocator/model.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Agent, Executor, Framework, Task } from "../model.ts";
 import type { Store } from "../stores.ts";
 
@@ -39,7 +40,7 @@ export function keyPairsOf<A, B>(
 /** Each knows its agent, so that the two levels of the Map follow from their order. */
 export function executorsOf(map: Framework["executors"]): readonly Executor[] {
   const all: Executor[] = [];
-  for (const executors of map.values()) all.push(...executors.values());
+  for (const executors of map.values()) pushAll(all, executors.values());
   return all;
 }
 

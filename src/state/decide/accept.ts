@@ -10,6 +10,7 @@ import {
   without,
 } from "../../allocator/index.ts";
 import type { Millis, OfferId, WallMillis } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { totalOf } from "../agent-resources.ts";
 import { packedBytesAtMost } from "../codec/packed-size.ts";
 import type { Accept, Command, Context, Conversion, LaunchGroup, Operation, TaskSpec } from "../commands.ts";
@@ -159,7 +160,10 @@ function refuseAll(framework: Framework, command: Accept, fault: string, wall: W
       );
       events.push({ kind: "TaskRefused", frameworkId: framework.id, ...whose(task), status });
     }
-    events.push(...operationError(framework, operation, `Operation attempted with invalid offers: ${fault}`));
+    pushAll(
+      events,
+      operationError(framework, operation, `Operation attempted with invalid offers: ${fault}`),
+    );
   }
   return events;
 }

@@ -1,5 +1,6 @@
 // Whether an agent is offered, as operators say, and the end of an agent, in the words of Mesos.
 import type { AgentId, WallMillis } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context, MarkAgentGone } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { TASKS_AT_ONCE_MAX } from "../limits.ts";
@@ -70,7 +71,7 @@ export function drainedEvents(state: ClusterState, wall: WallMillis, room: numbe
     if (!isDrained(state, agent)) continue;
     if (events.length >= room) break;
     const drain = agent.deactivation?.drain ?? null;
-    if (drain !== null) events.push(...endOfDrain(state, agent, drain, wall));
+    if (drain !== null) pushAll(events, endOfDrain(state, agent, drain, wall));
   }
   return events;
 }

@@ -3,6 +3,7 @@
 // asked about agents that will be away.
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import {
@@ -33,7 +34,7 @@ export function decideExpire(state: ClusterState, context: Context): Accepted {
         events.length === 0 ? remove(state, framework, "failover-timeout", context) : accepted([]);
       return acceptedInPart([...events, ...ends], { kind: "expire" }, effects);
     }
-    events.push(...removalOf(state, framework, "failover-timeout"));
+    pushAll(events, removalOf(state, framework, "failover-timeout"));
   }
   return accepted([...events, ...otherExpiries(state, context)]);
 }
@@ -48,12 +49,15 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
     const agent = agentOf(state, id);
     const made = agentExpiryEvents(state, agent, removed, context, room);
     room -= made.length + (agent.connection.kind === "unreachable" ? heldBy(agent) : 0);
-    events.push(...made);
+    pushAll(events, made);
   }
-  events.push(...drainedEvents(state, context.wall, EXPIRIES_PER_COMMAND_MAX));
-  events.push(...inverseOffersDue(state, now));
-  events.push(...oldOffers(state, now));
-  events.push(...operationsDue(state, now).filter(() => removed.size === 0));
+  pushAll(events, drainedEvents(state, context.wall, EXPIRIES_PER_COMMAND_MAX));
+  pushAll(events, inverseOffersDue(state, now));
+  pushAll(events, oldOffers(state, now));
+  pushAll(
+    events,
+    operationsDue(state, now).filter(() => removed.size === 0),
+  );
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) events.push({ kind: "FiltersExpired", until: now });
   return events;

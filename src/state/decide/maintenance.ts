@@ -1,4 +1,6 @@
 // Maintenance of machines: up, in the schedule ("draining", which is only a word to frameworks), down.
+
+import { pushAll } from "../../kernel/lists.ts";
 import type { Context, StartMaintenance } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { MACHINES_MAX, RESCINDED_OFFERS_MAX, TASKS_AT_ONCE_MAX } from "../limits.ts";
@@ -30,7 +32,7 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
   const events: Event[] = [];
   for (const agent of agentsOn(state, changed(state, planned), "registered")) {
     if (events.length >= RESCINDED_OFFERS_MAX) break;
-    events.push(...rescissionEvents(state, agent, "maintenance-scheduled"));
+    pushAll(events, rescissionEvents(state, agent, "maintenance-scheduled"));
   }
   return accepted([...events, { kind: "MaintenanceScheduled", windows }]);
 }
@@ -74,7 +76,7 @@ export function decideStartMaintenance(
       const away = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
       return acceptedInPart([...events, ...away, ...end.events], { ...command, begun: { connectionId } });
     }
-    events.push(...end.events);
+    pushAll(events, end.events);
   }
   return accepted([...events, { kind: "MaintenanceStarted", machines }]);
 }

@@ -1,6 +1,7 @@
 // Operations of operators on an agent's resources. What is offered is rescinded if that makes room, with a filter as if
 // its framework had declined it; an operation that cannot be carried out costs no offer.
 import { add, availableOn, equal, unite, without } from "../../allocator/index.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { totalOf } from "../agent-resources.ts";
 import type { Context, Operate } from "../commands.ts";
 import type { Event } from "../events.ts";
@@ -38,7 +39,7 @@ export function decideOperate(
   const { consumed, converted } = outcome;
   if (consumed.length > 0) {
     const ended = offers.map(({ id }) => id);
-    events.push(...rescindedForUse(state, agent, ended, consumed, converted));
+    pushAll(events, rescindedForUse(state, agent, ended, consumed, converted));
     const { type } = operation;
     events.push({ kind: "AgentResourcesConverted", agentId, operation: type, consumed, converted, by: null });
   }

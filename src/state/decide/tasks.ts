@@ -1,4 +1,6 @@
 // What frameworks and agents say of tasks that exist: kill, acknowledge, status updates, executors that exit.
+
+import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
@@ -89,8 +91,8 @@ export function decideUpdateStatuses(
     seen.add(task);
     const decision = decideUpdateStatus(state, { kind: "update-status", agentId, ...update });
     if (decision.kind === "rejected") return decision;
-    events.push(...decision.events);
-    effects.push(...decision.effects);
+    pushAll(events, decision.events);
+    pushAll(effects, decision.effects);
   }
   return { ...accepted(events), effects };
 }

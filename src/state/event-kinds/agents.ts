@@ -2,6 +2,7 @@
 import { format } from "../../allocator/index.ts";
 import { addressText } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
 import type {
@@ -176,7 +177,7 @@ function reregisteredEffects(event: AgentReregistered, state: ClusterState): rea
   }
   effects.push(registeredMessage(event, state));
   if (event.wasUnreachable) effects.push({ to: "operators", event: { kind: "agent-added", agentId } });
-  effects.push(...volumesOn(state, agentId), ...corrections(state, agentId, event.corrections));
+  pushAll(effects, [...volumesOn(state, agentId), ...corrections(state, agentId, event.corrections)]);
   return effects;
 }
 
@@ -193,7 +194,7 @@ function corrections(state: ClusterState, agentId: AgentId, told: Corrections): 
     if (task.group === undefined) messages.push(runOf(framework, task));
     else {
       groups ??= groupsOn(state, agentOf(state, agentId));
-      messages.push(...runGroupOf(framework, groups.get(task.group.number) ?? []));
+      pushAll(messages, runGroupOf(framework, groups.get(task.group.number) ?? []));
     }
   }
   for (const { frameworkId, taskId } of told.kill) {
@@ -234,7 +235,7 @@ function removedEffects(event: AgentRemoved, state: ClusterState): readonly Effe
       cause === "maintenance" ? "Operator initiated 'Machine DOWN'" : "Agent has been marked gone";
     effects.push({ to: "connection", connectionId, message: { kind: "shutdown", message } });
   }
-  effects.push(...failures(agentId, state));
+  pushAll(effects, failures(agentId, state));
   if (cause !== "gone") effects.push({ to: "operators", event: { kind: "agent-removed", agentId } });
   return effects;
 }

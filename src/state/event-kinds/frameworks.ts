@@ -1,5 +1,6 @@
 // Events of frameworks: their subscriptions, and the roles in which they want offers.
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { Effect, FrameworkView } from "../effects.ts";
 import type { FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated } from "../events.ts";
@@ -98,7 +99,7 @@ function subscribedEffects(event: FrameworkSubscribed, state: ClusterState): rea
     effects.push({ to: "framework", frameworkId: framework.id, event: again });
   }
   for (const { number, frameworkId } of state.operations.values()) {
-    if (frameworkId === framework.id) effects.push(...operationFinished(state, number));
+    if (frameworkId === framework.id) pushAll(effects, operationFinished(state, number));
   }
   return effects;
 }
@@ -114,7 +115,7 @@ function removedEffects(event: FrameworkRemoved, state: ClusterState): readonly 
   const effects: Effect[] = [];
   if (streamId !== null) effects.push({ to: "stream", streamId, error: null });
   for (const agentId of agentIds) {
-    effects.push(...toAgent(state, agentId, { kind: "shutdown-framework", frameworkId }));
+    pushAll(effects, toAgent(state, agentId, { kind: "shutdown-framework", frameworkId }));
   }
   const framework = state.completedFrameworks.get(frameworkId);
   if (framework === undefined) return effects;

@@ -1,5 +1,6 @@
 // Events of reservations and volumes that are made and undone, and of what frameworks are told of it.
 import { format } from "../../allocator/index.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Effect } from "../effects.ts";
 import type { EventOf } from "../events.ts";
 import { agentResourcesConverted } from "../evolve/agents.ts";
@@ -65,7 +66,7 @@ function convertedEffects(
 ): readonly Effect[] {
   const touched = volumesIn(consumed).length + volumesIn(converted).length;
   const effects = touched === 0 ? [] : [...volumesOn(state, agentId)];
-  if (by?.feedback !== undefined) effects.push(...operationFinished(state, by.feedback.number));
+  if (by?.feedback !== undefined) pushAll(effects, operationFinished(state, by.feedback.number));
   return effects;
 }
 

@@ -11,6 +11,7 @@ import {
   updateFramework,
 } from "../../allocator/index.ts";
 import type { FrameworkId, Millis, WallMillis } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { EventOf, FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated } from "../events.ts";
 import { COMPLETED_FRAMEWORKS_MAX } from "../limits.ts";
 import { frameworkOf } from "../lookups.ts";
@@ -96,7 +97,7 @@ export function frameworkRemoved(state: ClusterState, event: FrameworkRemoved, w
 export function frameworkSuppressed(state: ClusterState, event: EventOf<"FrameworkSuppressed">): void {
   const framework = frameworkOf(state, event.frameworkId);
   const more = event.roles.filter((role) => !framework.suppressedRoles.includes(role));
-  framework.suppressedRoles.push(...more);
+  pushAll(framework.suppressedRoles, more);
   suppress(state.allocator, framework.id, event.roles);
 }
 

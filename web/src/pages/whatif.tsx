@@ -148,10 +148,9 @@ function queryOf(rules: Readonly<Record<string, Rule>>): Readonly<Record<string,
 }
 
 function Pictures({ report: { roles, from, until } }: { readonly report: Report }) {
-  const most = Math.max(
-    1,
-    ...roles.flatMap((each) => [...each.before.waitingTasks, ...each.after.waitingTasks]),
-  );
+  const most = roles
+    .flatMap((each) => [...each.before.waitingTasks, ...each.after.waitingTasks])
+    .reduce((max, count) => Math.max(max, count), 1);
   return (
     <div className="scroll">
       <table className="pictures">

@@ -260,7 +260,7 @@ function Comparison({ needs, agents, room }: ComparisonProps) {
   const names = Object.keys(needs).sort((a, b) => Number(b === tight) - Number(a === tight));
   return names.map((name) => {
     const wanted = needs[name] ?? 0;
-    const scale = Math.max(wanted, ...agents.map(({ total }) => total[name] ?? 0));
+    const scale = agents.reduce((max, { total }) => Math.max(max, total[name] ?? 0), wanted);
     return (
       <div className="comparison" key={name}>
         <div className="bar wanted">
@@ -303,7 +303,7 @@ function Turn({ role: { role, status, levels } }: { readonly role: Role }) {
   if (choices.length === 0) return <p>Role {role}: nobody else asks for offers.</p>;
   return choices.map(({ name, position, of, ahead, own: mine }) => {
     const all = [...ahead, mine];
-    const most = Math.max(0.01, ...all.map(({ weightedShare }) => weightedShare));
+    const most = all.reduce((max, { weightedShare }) => Math.max(max, weightedShare), 0.01);
     return (
       <div className="turn" key={name}>
         <p>

@@ -106,7 +106,7 @@ function ofPalette(index: number): readonly number[] {
 }
 
 function nearest(parts: readonly number[]): number {
-  const strongest = Math.max(...parts);
+  const strongest = parts.reduce((max, part) => Math.max(max, part));
   if (strongest < 48) return 0;
   const hue = parts.reduce((sum, part, at) => sum + (part > strongest * 0.6 ? 1 << at : 0), 0);
   return hue + (strongest > 192 ? 8 : 0);

@@ -93,7 +93,7 @@ const HEIGHT = 40;
 
 /** The newest at the right; its height is the limit, or more where more is used. */
 function Line({ name, values, limit, show }: LineProps) {
-  const top = Math.max(limit ?? 0, ...values, Number.MIN_VALUE);
+  const top = values.reduce((max, value) => Math.max(max, value), limit || Number.MIN_VALUE);
   const width = Math.max(LOOKS_SHOWN_MIN, values.length) - 1;
   const points = values.map(
     (value, at) => `${width + 1 - values.length + at},${HEIGHT - (value / top) * (HEIGHT - 2) - 1}`,

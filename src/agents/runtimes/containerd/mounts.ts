@@ -2,6 +2,7 @@
 // folder of the container's own, and goes with it.
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { pushAll } from "../../../kernel/lists.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import type { HostMount, ImageMount, Mount, SandboxMount, SecretMount } from "../../wishes/types.ts";
 import type { Account } from "../accounts.ts";
@@ -31,7 +32,10 @@ export async function prepareMounts(
       const text = `the volume at ${destination} cannot be mounted: ${error.message}`;
       throw new RuntimeFailure("volume-unavailable", text, { cause: error });
     });
-    prepared.push(...found.map((each) => ({ ...each, destination })));
+    pushAll(
+      prepared,
+      found.map((each) => ({ ...each, destination })),
+    );
   }
   return prepared;
 }

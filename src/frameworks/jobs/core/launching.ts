@@ -1,6 +1,7 @@
 // Offers in, launches out: runs with a higher priority first, then the older ones; the tasks of a run spread over the offers.
 // A task is kept as launched before it is, so that whoever is active next asks what became of it.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import type { OfferRest } from "../../services/parts.ts";
 import { DECLINE_SECONDS, LAUNCHES_PER_TURN_MAX } from "./limits.ts";
 import type { Run, RunInHand, Task } from "./model.ts";
@@ -74,7 +75,7 @@ function launchNext(
     const placement = turn.ports.place(use.rest, request);
     if (placement.kind === "refused") continue;
     use.rest = placement.rest;
-    use.operations.push(...placement.operations);
+    pushAll(use.operations, placement.operations);
     keepTask(turn, hand, launched(turn, use.offer, request, before));
     awaitWord(turn, request.taskId);
     return at;

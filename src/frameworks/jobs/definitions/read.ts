@@ -1,4 +1,6 @@
 // JSON as people bring it becomes a job or a schedule, or a refusal that names all that is wrong with it.
+
+import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { ignoredOf } from "../../services/definitions/ignored.ts";
 import { detailsOf, type Notes, newNotes, type Reader } from "../../services/definitions/reader.ts";
@@ -48,7 +50,7 @@ function read<Value>(
   const notes = newNotes();
   const value = reader.read(json, "", notes);
   const details = [...faultsOf(notes), ...unknownOf(notes)];
-  if (value !== undefined) details.push(...problemsOf(value));
+  if (value !== undefined) pushAll(details, problemsOf(value));
   return value === undefined || details.length > 0 ? err(notValid(details)) : ok(value);
 }
 

@@ -1,6 +1,7 @@
 // Asks running tasks how they are, as their definitions say, and tells the core. Tasks are asked each at its own moment, so that ten
 // thousand of them are a steady trickle.
 import { addressText } from "../../../kernel/address.ts";
+import { minOf } from "../../../kernel/lists.ts";
 import type { Clock, Random, Timer, Tracer } from "../../../kernel/ports.ts";
 import { Turns } from "../../sdk/turns.ts";
 import type { Input } from "../core/inputs.ts";
@@ -170,7 +171,7 @@ export class Checker {
       if (answer?.kind !== "none" || soon(attempt, question.intervalMs) < question.intervalMs) continue;
       this.#logFailure("readiness-check.failed", checked, question, answer.why);
     }
-    const intervalMs = Math.min(...questions.map((question) => question.intervalMs));
+    const intervalMs = minOf(questions.map((question) => question.intervalMs));
     this.#later(checked, soon(attempt, intervalMs), () =>
       this.#askReadiness(checked, questions, attempt + 1),
     );

@@ -1,5 +1,6 @@
 // Changes of single instances, each with its entry in the store, its event and the indexes that follow from it.
 
+import { minOf } from "../../../kernel/lists.ts";
 import { uuidFrom } from "../../../kernel/random.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../model.ts";
@@ -176,7 +177,7 @@ export function bornAt({ tasks, since }: Instance): number {
   const starts = Object.values(tasks).map(
     ({ startedAt, stagedAt }: InstanceTask) => startedAt ?? stagedAt ?? since,
   );
-  return starts.length === 0 ? since : Math.min(...starts);
+  return starts.length === 0 ? since : minOf(starts);
 }
 
 export function graceMsOf(core: Core, instance: Instance): number {

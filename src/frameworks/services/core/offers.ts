@@ -1,6 +1,7 @@
 // Gives instances that wait a place on offers: what has waited longest first, each app or pod spread over the offers at hand. What
 // is placed is kept before the offer is accepted, so that no leader after this one can miss it.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import type { OfferRest, Placement } from "../parts.ts";
 import { fieldsWith } from "../placement/constraints.ts";
@@ -57,7 +58,7 @@ function tidy(core: Core, open: Open): void {
     if (!isKept) core.litter.delete(id);
     return isKept;
   });
-  open.operations.push(...operations);
+  pushAll(open.operations, operations);
   open.rest = rest;
 }
 
@@ -73,8 +74,8 @@ function answer(core: Core, open: readonly Open[]): void {
       continue;
     }
     for (const { entries, actions } of launched) {
-      core.entries.push(...entries);
-      core.actions.push(...actions);
+      pushAll(core.entries, entries);
+      pushAll(core.actions, actions);
     }
     act(core, { kind: "accept", offerIds: [id.value], operations, refuseSeconds });
     endPart(core);
@@ -232,6 +233,6 @@ function launch(
   const launched: Instance = { ...instance, condition: "Provisioned", since: core.nowMs, place, tasks };
   offer.launched.push(leftBy(core, () => putInstance(core, launched)));
   offer.rest = rest;
-  offer.operations.push(...operations);
+  pushAll(offer.operations, operations);
   return launched;
 }

@@ -1,4 +1,6 @@
 // What the core asks of an app or a pod, wherever the definition has it.
+
+import { maxOf } from "../../../kernel/lists.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
@@ -166,9 +168,9 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
 /** Of the container that takes longest. */
 export function graceSecondsOf(spec: RunSpec): number {
   if (spec.kind === "app") return spec.definition.taskKillGracePeriodSeconds ?? KILL_GRACE_SECONDS_DEFAULT;
-  return Math.max(
+  return maxOf(
+    spec.definition.containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0),
     KILL_GRACE_SECONDS_DEFAULT,
-    ...spec.definition.containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0),
   );
 }
 

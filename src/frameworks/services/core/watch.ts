@@ -1,5 +1,7 @@
 // What time does to an instance: it is asked for when nothing was heard of its launch, told again to end, given up when its agent
 // stays away, and may leave volumes behind that it cannot get back to.
+
+import { pushAll } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Instance } from "../model.ts";
 import type { AskedTask } from "./actions.ts";
@@ -33,7 +35,7 @@ function askAgain(core: Core, instance: Instance): number {
   const at = askedAt + LAUNCH_SILENCE_MS_MAX;
   if (core.nowMs < at) return at;
   core.askedAt.set(instance.id, core.nowMs);
-  core.questions.push(...openTasks(instance));
+  pushAll(core.questions, openTasks(instance));
   return core.nowMs + LAUNCH_SILENCE_MS_MAX;
 }
 

@@ -1,4 +1,6 @@
 // A reader's answer to a whole request: the value, or Marathon's refusal with all faults.
+
+import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { detailsOf, newNotes, type Reader, type Unknown } from "./reader.ts";
 import { type Refusal, refusal } from "./refusal.ts";
@@ -11,6 +13,6 @@ export function readWhole<Value>(
   const notes = newNotes();
   const value = reader.read(json, "", notes);
   if (value === undefined) return err(refusal(422, "Invalid JSON", detailsOf(notes.faults, "")));
-  unknown.push(...notes.unknown);
+  pushAll(unknown, notes.unknown);
   return ok(value);
 }

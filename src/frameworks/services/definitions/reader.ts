@@ -1,5 +1,7 @@
 // Reads parsed JSON by a description of its types, and says all that is wrong with it at once, as Marathon does. What no type
 // knows is passed over, and noted.
+
+import { pushAll } from "../../../kernel/lists.ts";
 import type { Detail } from "./refusal.ts";
 
 export interface Reader<Value> {
@@ -284,10 +286,10 @@ export function union<Types extends readonly unknown[]>(
         const hidden = earlier.filter((fault) => last.unknown.some((field) => isInside(fault, field)));
         for (const fault of hidden) notes.faults.push(fault);
         if (hidden.length > 0) return undefined;
-        notes.unknown.push(...last.unknown);
+        pushAll(notes.unknown, last.unknown);
         return value;
       }
-      notes.faults.push(...last.faults);
+      pushAll(notes.faults, last.faults);
       return undefined;
     },
   };

@@ -1,6 +1,7 @@
 // Whether an agent is where an app or a pod wants its instances: about its host name, region, zone or an attribute, also beside
 // where the others are.
 import { RE2JS } from "re2js";
+import { minOf } from "../../../kernel/lists.ts";
 import type { AppConstraint, Constraint, VolumeConstraint } from "../definitions/types.ts";
 import type { Place, RunSpec } from "../model.ts";
 import { type Counts, type Neighbours, valueAt, Whereabouts } from "./whereabouts.ts";
@@ -83,7 +84,7 @@ function partsOf(constraint: Constraint | AppConstraint): readonly (string | und
 function isEven(counts: Counts, here: string, groups: number): boolean {
   const count = counts.get(here);
   if (count === undefined) return true;
-  return counts.size >= (groups || 0) && count === Math.min(...counts.values());
+  return counts.size >= (groups || 0) && count === minOf(counts.values());
 }
 
 function compile(text: string): RE2JS | null {

@@ -68,7 +68,7 @@ export function environmentOfContainer(
 }
 
 function environmentOf(layers: readonly EnvVars[], secretOf: SecretOf): Environment {
-  const variables: EnvVars = Object.assign({}, ...layers);
+  const variables: EnvVars = Object.fromEntries(layers.flatMap((layer) => Object.entries(layer)));
   return {
     variables: Object.entries(variables).map(
       ([name, value]): EnvironmentVariable =>

@@ -1,5 +1,6 @@
 // What of an offer the parts of an instance take: its task, or its executor and containers.
 import type { Resource } from "../../../contract/types.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import type { AppDefinition, ExecutorResources } from "../definitions/types.ts";
 import type { RejectReason, RunSpec } from "../model.ts";
 import type { Rest } from "./rest.ts";
@@ -38,7 +39,7 @@ export function takeNeeds(
     for (const [at, need] of needs.entries()) {
       const parts = rest.take(name, need[name] ?? 0);
       if (parts === null) return reason;
-      taken[at]?.push(...parts);
+      pushAll(taken[at] ?? [], parts);
     }
   }
   return taken;

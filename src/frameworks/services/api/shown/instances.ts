@@ -1,4 +1,6 @@
 // Instances of pods, as the answer to a kill shows them.
+
+import { maxOf } from "../../../../kernel/lists.ts";
 import type { UnreachableStrategy } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 import { timeText } from "../time-text.ts";
@@ -8,7 +10,7 @@ import { isActiveTask } from "./tasks.ts";
 export function shownInstance(state: ServicesState, instance: Instance): object {
   const { id, condition, goal, since, specVersion, place, tasks } = instance;
   const active = Object.values(tasks).filter((task) => isActiveTask(instance, task));
-  const activeSince = Math.max(...active.map(({ startedAt = since }) => startedAt));
+  const activeSince = maxOf(active.map(({ startedAt = since }) => startedAt));
   const healths = active.flatMap(({ health }) => health?.isHealthy ?? []);
   return {
     instanceId: id,

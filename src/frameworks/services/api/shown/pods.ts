@@ -1,4 +1,6 @@
 // How pods do: `/v2/pods/ID::status`, and pods within groups.
+
+import { maxOf } from "../../../../kernel/lists.ts";
 import { showPod } from "../../definitions/index.ts";
 import type {
   Endpoint,
@@ -42,7 +44,7 @@ export function shownPodStatus(
   const all = instancesOf(state, pod.id);
   const placed = all.filter((instance) => instance.place !== undefined);
   const instances = placed.map((instance) => shownInstance(state, instance));
-  const since = placed.length === 0 ? nowMs : Math.max(...placed.map((instance) => instance.since));
+  const since = placed.length === 0 ? nowMs : maxOf(placed.map((instance) => instance.since));
   const failure = state.lastFailures.get(pod.id);
   return {
     id: pod.id,

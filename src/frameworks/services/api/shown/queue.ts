@@ -1,5 +1,6 @@
 // Instances that wait for an offer, and why the offers so far did not do.
 import type { Attribute, Resource } from "../../../../contract/types.ts";
+import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { REASONS } from "../../core/offer-tally.ts";
 import { showApp, showPod } from "../../definitions/index.ts";
 import type {
@@ -56,7 +57,7 @@ function shownItem(view: QueueView, instances: readonly Instance[]): readonly ob
       count: instances.length,
       role: roleOf(state, first),
       delay: shownDelay(state.delays.get(first.specId)?.until, nowMs),
-      since: timeText(Math.min(...instances.map(({ since }) => since))),
+      since: timeText(minOf(instances.map(({ since }) => since))),
       processedOffersSummary: shownOffers(offers),
       ...(withUnusedOffers ? { lastUnusedOffers: offers.unusedOffers.map(shownUnusedOffer) } : {}),
       ...(spec.kind === "app" ? { app: showApp(spec.definition) } : { pod: showPod(spec.definition) }),
@@ -70,7 +71,10 @@ function shownDelay(until: number | undefined, nowMs: number): object {
 }
 
 function shownOffers(offers: OfferStatistics): object {
-  const unused = Math.max(0, ...[...offers.lastOffers.values()].map(({ processed }) => processed));
+  const unused = maxOf(
+    [...offers.lastOffers.values()].map(({ processed }) => processed),
+    0,
+  );
   return {
     processedOffersCount: offers.processed,
     unusedOffersCount: offers.unused,

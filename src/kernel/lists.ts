@@ -1,0 +1,26 @@
+// Replacements for spreading a list into a call, which throws a RangeError from about 120,000 items on.
+
+/** Appends the items to the list. */
+export function pushAll<Item>(list: Item[], items: Iterable<Item>): void {
+  for (const item of items) list.push(item);
+}
+
+/** As `Math.max`: -Infinity if there are no numbers and no `floor`. */
+export function maxOf(numbers: Iterable<number>, floor = Number.NEGATIVE_INFINITY): number {
+  let max = floor;
+  for (const number of numbers) max = Math.max(max, number);
+  return max;
+}
+
+/** As `Math.min`: Infinity if there are no numbers and no `ceiling`. */
+export function minOf(numbers: Iterable<number>, ceiling = Number.POSITIVE_INFINITY): number {
+  let min = ceiling;
+  for (const number of numbers) min = Math.min(min, number);
+  return min;
+}
+
+/** Replaces the content of the list. The items must not be read from that list. */
+export function replaceAll<Item>(list: Item[], items: Iterable<Item>): void {
+  list.length = 0;
+  pushAll(list, items);
+}
