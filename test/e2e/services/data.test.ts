@@ -79,12 +79,13 @@ test("a pod's volume cannot be altered", async () => {
   const pod = (size: number) => ({
     ...{ id: "/pods/db", role: "pods", scaling: { kind: "fixed", instances: 0 } },
     containers: [
-      { name: "db", resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: "sleep 600" } } },
+      {
+        name: "db",
+        resources: { cpus: 0.1, mem: 32 },
+        volumeMounts: [{ name: "disk", mountPath: "disk" }],
+        exec: { command: { shell: "sleep 600" } },
+      },
     ],
-    scheduling: {
-      upgrade: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
-      unreachableStrategy: "disabled",
-    },
     volumes: [{ name: "disk", persistent: { size } }],
   });
   expect(await send("POST", "/v2/pods", pod(10))).toBe(201);
