@@ -23,6 +23,13 @@ interface Open {
   readonly tooManyCpus: Map<string, number>;
 }
 
+/** The offers that arrived together, split once by whether their agents are being taken out. */
+interface Batch {
+  readonly open: readonly Open[];
+  readonly staying: readonly Open[];
+  readonly leaving: readonly Open[];
+}
+
 export function takeOffers(core: Core, offers: readonly Offer[]): void {
   core.demand.heardAt = core.nowMs;
   for (const { agent_id, url } of offers) {
@@ -36,11 +43,13 @@ export function takeOffers(core: Core, offers: readonly Offer[]): void {
       tooManyCpus: new Map(),
     }),
   );
+  const isOnLeavingAgent = ({ rest }: Open): boolean => isAgentLeaving(core, rest.offer.agent_id.value);
+  const staying = open.filter((offer) => !isOnLeavingAgent(offer));
+  const batch = { open, staying, leaving: open.filter(isOnLeavingAgent) };
   for (const [specId, ids] of [...core.waiting]) {
     if (isDelayed(core, specId)) continue;
-    for (const [spec, instances] of byConfig(core, ids)) placeWaiting(core, spec, instances, open);
+    for (const [spec, instances] of byConfig(core, ids)) placeWaiting(core, spec, instances, batch);
   }
-  const staying = open.filter(({ rest }) => !isAgentLeaving(core, rest.offer.agent_id.value));
   for (const [specId, spec] of core.everywhere) {
     if (!isDelayed(core, specId)) placeEverywhere(core, spec, staying);
   }
@@ -98,7 +107,8 @@ function byConfig(core: Core, ids: Iterable<string>): Iterable<readonly [RunSpec
 }
 
 /** @param waiting instances of one configuration */
-function placeWaiting(core: Core, spec: RunSpec, waiting: readonly Instance[], open: readonly Open[]): void {
+function placeWaiting(core: Core, spec: RunSpec, waiting: readonly Instance[], batch: Batch): void {
+  const { open, staying, leaving } = batch;
   const neighbours = neighboursOf(core, spec);
   const free = waiting.filter((each) => !hasVolumes(each));
   for (const instance of waiting) {
@@ -106,10 +116,8 @@ function placeWaiting(core: Core, spec: RunSpec, waiting: readonly Instance[], o
     const others = neighbours.filter((each) => each.id !== instance.id);
     placeOnVolumes(core, instance, others, open);
   }
-  const staying = open.filter(({ rest }) => !isAgentLeaving(core, rest.offer.agent_id.value));
   const tally = free.length === 0 ? undefined : core.tallies.of(spec.definition.id);
-  for (const { rest } of open) {
-    if (!isAgentLeaving(core, rest.offer.agent_id.value)) continue;
+  for (const { rest } of leaving) {
     tally?.refused({ offer: rest.offer, reason: "AgentMaintenance", at: core.nowMs });
   }
   spread(core, free, neighbours, staying);
