@@ -4,28 +4,28 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, globSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ensureDebianPackages } from "../src/host/debian-packages.ts";
+import { ensurePrograms } from "../test/support/programs.ts";
 import { runSteps } from "./steps.ts";
 
-const PACKAGES = [
+const PROGRAMS = [
   "containerd",
   "runc",
-  "busybox-static",
+  "busybox",
   "docker-registry",
   "redis-server",
   "openssl",
-  "iproute2",
-  "nftables",
+  "ip",
+  "nft",
   "iptables",
-  "containernetworking-plugins",
+  "/usr/lib/cni/bridge",
   "bzip2",
-  "xz-utils",
+  "xz",
   "prometheus",
-  "chromium",
-  "python3-marathon",
-  "maven",
-  "default-jdk-headless",
-];
+  "/usr/bin/chromium",
+  "/usr/lib/python3/dist-packages/marathon",
+  "mvn",
+  "javac",
+] as const;
 const root = join(import.meta.dirname, "..");
 const INSTALLED = join(root, "node_modules/.cache/tepui-installed");
 
@@ -49,7 +49,6 @@ function makeInstalled(): void {
 }
 
 const words = process.argv.slice(2);
-if (process.env.TEPUI_TEST_NO_INSTALL !== "1" && withRealProcesses(words))
-  await ensureDebianPackages(PACKAGES);
+if (process.env.TEPUI_TEST_NO_INSTALL !== "1" && withRealProcesses(words)) await ensurePrograms(PROGRAMS);
 if (withRealProcesses(words)) makeInstalled();
 runSteps([{ name: "tests", words: ["vitest", "run", ...words] }]);

@@ -4,7 +4,7 @@
 //        [--kills N] [--events N] [--json]
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
 import { parseArgs } from "node:util";
-import { ensureDebianPackages } from "../../src/host/debian-packages.ts";
+import { ensurePrograms } from "../../test/support/programs.ts";
 import { syncLatencies } from "../pipeline/cluster.ts";
 import { quantile } from "../pipeline/figures.ts";
 import { type Attempts, createAttempts } from "./attempts.ts";
@@ -71,7 +71,7 @@ async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
     return await run();
   };
   const writes = await part("writes", async () => {
-    await ensureDebianPackages(["etcd-server", "etcd-client"]);
+    await ensurePrograms(["etcd", "etcdctl"]);
     const options = { ...timing, withCheckPerf: !values["no-check-perf"], progress };
     return await measureWrites(options, cleanup, attempts);
   });

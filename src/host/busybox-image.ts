@@ -1,4 +1,4 @@
-// Builds a small OCI image archive from the static busybox of this machine (Debian: busybox-static), for examples and
+// Builds a small OCI image archive from the busybox of this machine, for examples and
 // tests that must not fetch anything. The same busybox gives the same bytes.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -6,8 +6,8 @@ import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
+import { findInstalled } from "../agents/runtimes/programs.ts";
 
-const BUSYBOX = "/bin/busybox";
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 const BLOCK_BYTES = 512;
 
@@ -65,8 +65,11 @@ export async function buildBusyboxArchive(
 }
 
 async function rootFiles(): Promise<readonly TarFile[]> {
-  const busybox = await readFile(BUSYBOX);
-  const { stdout } = await promisify(execFile)(BUSYBOX, ["--list"]);
+  const program = await findInstalled("busybox");
+  if (program === undefined)
+    throw new Error("busybox is not installed: apt-get install --no-remove busybox-static");
+  const busybox = await readFile(program);
+  const { stdout } = await promisify(execFile)(program, ["--list"]);
   const applets = stdout
     .split("\n")
     .filter((name) => /^[A-Za-z0-9[][A-Za-z0-9._[-]*$/.test(name) && name !== "busybox");
@@ -74,12 +77,20 @@ async function rootFiles(): Promise<readonly TarFile[]> {
   return [
     ...folders,
     file("bin/busybox", 0o755, busybox),
+    ...(await sharedLibraries(program)),
     ...applets.sort().map((name) => link(`bin/${name}`, "/bin/busybox")),
     file("etc/group", 0o644, Buffer.from(GROUP)),
     file("etc/passwd", 0o644, Buffer.from(PASSWD)),
     file("etc/hosts", 0o644, Buffer.from("")),
     file("etc/resolv.conf", 0o644, Buffer.from("")),
   ];
+}
+
+/** Debian's default busybox is linked dynamically, and busybox-static would replace its package. ldd fails for a static one. */
+async function sharedLibraries(program: string): Promise<readonly TarFile[]> {
+  const { stdout } = await promisify(execFile)("ldd", [program]).catch(() => ({ stdout: "" }));
+  const paths = stdout.match(/\/\S+(?= \(0x)/g) ?? [];
+  return Promise.all(paths.map(async (path) => file(path.slice(1), 0o755, await readFile(path))));
 }
 
 function file(name: string, mode: number, content: Uint8Array): TarFile {

@@ -4,9 +4,9 @@ import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
 import { DEFAULT_CONTAINERD_ADDRESS } from "../agents/runtimes/containerd/address.ts";
 import type { ContainerdDaemon } from "../agents/runtimes/containerd/daemon.ts";
+import { findInstalled } from "../agents/runtimes/programs.ts";
 import { silentTracer } from "../kernel/ports.ts";
 import { buildBusyboxArchive } from "./busybox-image.ts";
-import { ensureDebianPackages } from "./debian-packages.ts";
 import { nodeClock } from "./node-clock.ts";
 
 export interface PreparedRuntime {
@@ -18,8 +18,12 @@ export interface PreparedRuntime {
   close(): Promise<void>;
 }
 
-const CONTAINERD_PACKAGES = ["containerd", "runc", "busybox-static"];
-const CONTAINERD_PROGRAMS = ["containerd", "runc", "busybox"];
+/** The programs that are needed, and their Debian packages. */
+const CONTAINERD_PACKAGES: Readonly<Record<string, string>> = {
+  containerd: "containerd",
+  runc: "runc",
+  busybox: "busybox-static",
+};
 
 const processes: PreparedRuntime = {
   agentFlags: ["--runtime", "process"],
@@ -34,9 +38,14 @@ export async function chooseRuntime(
   dataDirectory: string,
 ): Promise<PreparedRuntime> {
   if (wanted === "process") return processes;
-  const installed = await areInstalled(CONTAINERD_PROGRAMS);
-  if (wanted === "auto" && (!installed || process.getuid?.() !== 0)) return processes;
-  if (!installed) await ensureDebianPackages(CONTAINERD_PACKAGES);
+  const missing = await missingPrograms();
+  if (wanted === "auto" && (missing.length > 0 || process.getuid?.() !== 0)) return processes;
+  if (missing.length > 0) {
+    const install = `apt-get install --no-remove ${missing.map((name) => CONTAINERD_PACKAGES[name]).join(" ")}`;
+    throw new Error(
+      `--runtime containerd needs ${missing.join(", ")}: run "${install}", or use --runtime process`,
+    );
+  }
   return prepareContainerd(dataDirectory);
 }
 
@@ -67,20 +76,8 @@ async function startOwnUnlessRunning(dataDirectory: string): Promise<ContainerdD
   });
 }
 
-async function areInstalled(programs: readonly string[]): Promise<boolean> {
-  const folders = [...(process.env.PATH ?? "").split(":"), "/usr/sbin", "/sbin", "/bin"];
-  const found = await Promise.all(programs.map((program) => isInAny(folders, program)));
-  return found.every(Boolean);
-}
-
-async function isInAny(folders: readonly string[], program: string): Promise<boolean> {
-  for (const folder of folders) {
-    if (folder === "") continue;
-    const there = await access(join(folder, program), constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (there) return true;
-  }
-  return false;
+async function missingPrograms(): Promise<readonly string[]> {
+  const names = Object.keys(CONTAINERD_PACKAGES);
+  const found = await Promise.all(names.map(findInstalled));
+  return names.filter((_, at) => found[at] === undefined);
 }

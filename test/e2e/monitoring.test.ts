@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ensureDebianPackages } from "../../src/host/debian-packages.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { HandScheduler } from "../support/hand-scheduler.ts";
+import { ensurePrograms } from "../support/programs.ts";
 import { panelQueries, seriesOf } from "./monitoring/queries.ts";
 import { READ_OF_AGENTS, READ_OF_MASTERS } from "./monitoring/readers.ts";
 
@@ -18,7 +18,7 @@ let folder: string;
 let targets: { readonly masters: string; readonly agents: string };
 
 beforeAll(async () => {
-  await ensureDebianPackages(["prometheus"]);
+  await ensurePrograms(["prometheus"]);
   folder = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
   cluster = await startTestCluster({ masters: 3, agents: 1 });
   const { api } = await cluster.ready();

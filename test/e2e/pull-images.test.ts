@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TaskInfo } from "../../src/frameworks/sdk/index.ts";
 import { buildBusyboxArchive } from "../../src/host/busybox-image.ts";
-import { ensureDebianPackages } from "../../src/host/debian-packages.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../src/host/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { HandScheduler } from "../support/hand-scheduler.ts";
+import { ensurePrograms } from "../support/programs.ts";
 import { LOGIN, startRegistry, type TestRegistry } from "../support/registry.ts";
 import { sandboxFile } from "../support/sandboxes.ts";
 import { tepui } from "../support/tepui.ts";
@@ -25,7 +25,7 @@ let cluster: TestCluster;
 let host: string;
 
 beforeAll(async () => {
-  await ensureDebianPackages(["docker-registry"]);
+  await ensurePrograms(["docker-registry"]);
   folder = await mkdtemp(join(tmpdir(), "tepui-pull-"));
   archive = join(folder, "busybox.tar");
   runtime = await chooseRuntime("containerd", folder);

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskRequest } from "../../src/frameworks/sdk/index.ts";
-import { ensureDebianPackages } from "../../src/host/debian-packages.ts";
 import {
   caughtUp,
   eventually,
@@ -16,6 +15,7 @@ import {
   statusOf,
   type TestCluster,
 } from "../support/cluster.ts";
+import { ensurePrograms } from "../support/programs.ts";
 import { commonIndex, decoded, readMember } from "../support/rebuild.ts";
 
 const STREAM = "tepui:tepui:events";
@@ -25,7 +25,7 @@ let server: ChildProcess;
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  await ensureDebianPackages(["redis-server"]);
+  await ensurePrograms(["redis-server"]);
   folder = await mkdtemp(join(tmpdir(), "tepui-redis-"));
   redisPort = (await freePorts()) + 99;
   server = startRedis();

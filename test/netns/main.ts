@@ -1,11 +1,11 @@
 // `npm run chaos -- --minutes N [--seed S] [--fault TEXT]`: faults on real processes, drawn at random, for so long; the
 // long form of test/e2e/netns.test.ts. Ctrl-C ends it and cleans up.
 
-import { ensureDebianPackages } from "../../src/host/debian-packages.ts";
 import { pick, seededRandom } from "../../src/kernel/random.ts";
+import { ensurePrograms } from "../support/programs.ts";
 import { type Fault, possibleFaults } from "./faults.ts";
 import { removeOwn } from "./leftovers.ts";
-import { detectPermits, LAB_PACKAGES } from "./permits.ts";
+import { detectPermits, LAB_PROGRAMS } from "./permits.ts";
 import { runChaos } from "./run.ts";
 
 /** A lab is taken down and its histories are checked after so many faults: searches grow with histories. */
@@ -23,7 +23,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => 
 await main(wanted(process.argv.slice(2)));
 
 async function main({ minutes, seed, fault }: Wanted): Promise<void> {
-  await ensureDebianPackages(LAB_PACKAGES);
+  await ensurePrograms(LAB_PROGRAMS);
   const permits = await detectPermits();
   say(`This machine refuses: ${JSON.stringify(permits, null, 2)}`);
   if (permits.network !== null) throw new Error(`no lab on this machine: ${permits.network}`);

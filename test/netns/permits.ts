@@ -7,7 +7,7 @@ import { ext4Disk, memoryDisk } from "./disks.ts";
 import { createNetwork, rulesText } from "./network.ts";
 
 /** Of Debian. */
-export const LAB_PACKAGES: readonly string[] = ["iproute2", "nftables", "util-linux", "e2fsprogs", "mount"];
+export const LAB_PROGRAMS = ["ip", "nft", "fsfreeze", "mkfs.ext4", "mount"] as const;
 
 export interface Permits {
   /** Why there can be no lab at all; null if there can. */

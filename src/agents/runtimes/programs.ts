@@ -50,3 +50,8 @@ export function mayExecute(
   if (account.groups.includes(file.gid)) return (file.mode & 0o010) !== 0;
   return (file.mode & 0o001) !== 0;
 }
+
+/** A program of the host: on this process's PATH, or in the system's directories. */
+export function findInstalled(name: string): Promise<string | undefined> {
+  return findProgram(name, `${process.env.PATH ?? ""}:${DEFAULT_PATH}`, "/", undefined);
+}

@@ -16,8 +16,8 @@ import { openSession } from "../../../src/agents/runtimes/containerd/session.ts"
 import { MAX_MESSAGE_BYTES, OUTPUT_BLOCK_BYTES } from "../../../src/agents/runtimes/limits.ts";
 import { readStat } from "../../../src/agents/runtimes/proc.ts";
 import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
-import { ensureDebianPackages } from "../../../src/host/debian-packages.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
+import { ensurePrograms } from "../../support/programs.ts";
 import { describeRuntime } from "./conformance.ts";
 import { makeRuntime } from "./make-runtime.ts";
 import { eventually, makeRoom, type Room, readOutput, realClock, startWatched } from "./support.ts";
@@ -29,7 +29,7 @@ const common = { directory: join(directory, "daemon"), tracer: silentTracer, clo
 let daemon: ContainerdDaemon;
 
 beforeAll(async () => {
-  await ensureDebianPackages(["containerd", "runc", "busybox-static"]);
+  await ensurePrograms(["containerd", "runc", "busybox"]);
   await buildBusyboxArchive(image);
   await standInForNewerRunc(join(directory, "bin"));
   daemon = await startContainerd(common);
@@ -174,7 +174,7 @@ describe("containerd", () => {
     const runtime = createContainerdRuntime({ ...common, address: "/no/such/containerd.sock" });
     await expect(runtime.start(() => undefined)).rejects.toMatchObject({
       code: "unavailable",
-      message: expect.stringContaining("apt-get install containerd"),
+      message: expect.stringContaining("apt-get install --no-remove containerd"),
     });
   });
 

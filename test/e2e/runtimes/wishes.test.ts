@@ -10,8 +10,8 @@ import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runt
 import { unsupportedBy } from "../../../src/agents/unsupported.ts";
 import type { CommandInfo, ContainerInfo, Parameter, TaskInfo } from "../../../src/contract/types.ts";
 import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
-import { ensureDebianPackages } from "../../../src/host/debian-packages.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
+import { ensurePrograms } from "../../support/programs.ts";
 import { makeRuntime } from "./make-runtime.ts";
 import { eventually, newContainerId, realClock, startWatched, type Watched } from "./support.ts";
 
@@ -45,7 +45,7 @@ devices:
 `;
 
 beforeAll(async () => {
-  await ensureDebianPackages(["containerd", "runc", "busybox-static"]);
+  await ensurePrograms(["containerd", "runc", "busybox"]);
   await buildBusyboxArchive(plain);
   const settings = { Entrypoint: ["/bin/echo", "entry"], Cmd: ["command"], WorkingDir: "/srv/app" };
   await buildBusyboxArchive(withEntry, settings);

@@ -4,8 +4,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ensureDebianPackages } from "../../../src/host/debian-packages.ts";
 import { eventually, freePorts, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { ensurePrograms } from "../../support/programs.ts";
 import { type Ended, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
@@ -64,7 +64,7 @@ test("tepui why knows a service and a job that wait by their names, before they 
 });
 
 test("Debian's python3-marathon creates, updates, scales, leads back and deletes, and hears of it", async () => {
-  await ensureDebianPackages(["python3-marathon"]);
+  await ensurePrograms(["/usr/lib/python3/dist-packages/marathon"]);
   const script = join(import.meta.dirname, "python_marathon.py");
   const url = `http://${cluster.services?.api}`;
   const { stdout } = await promisify(execFile)("/usr/bin/python3", [script, url]);

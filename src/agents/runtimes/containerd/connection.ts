@@ -140,7 +140,7 @@ export function asRuntimeFailure(error: unknown, address: string): unknown {
 
 export function unavailable(address: string, reason: string, cause?: unknown): RuntimeFailure {
   const advice =
-    "is it installed (apt-get install containerd) and running (systemctl start containerd), and may this user open the socket?";
+    "is it installed (apt-get install --no-remove containerd) and running (systemctl start containerd), and may this user open the socket?";
   return new RuntimeFailure("unavailable", `no containerd at ${address}: ${reason}; ${advice}`, { cause });
 }
 

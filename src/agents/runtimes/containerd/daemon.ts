@@ -62,7 +62,10 @@ export async function startContainerd({
 async function launchDaemon(folder: string, address: string): Promise<ProcessIdentity> {
   const program = await findProgram("containerd", process.env.PATH, "/", undefined);
   if (program === undefined) {
-    throw new RuntimeFailure("unavailable", "containerd is not installed: apt-get install containerd");
+    throw new RuntimeFailure(
+      "unavailable",
+      "containerd is not installed: apt-get install --no-remove containerd",
+    );
   }
   await mkdir(folder, { recursive: true, mode: 0o711 });
   await writeFile(join(folder, "containerd.toml"), configuration(folder, address));
@@ -88,7 +91,8 @@ function configuration(folder: string, address: string): string {
     "version = 2",
     `root = ${text(join(folder, "root"))}`,
     `state = ${text(join(folder, "state"))}`,
-    'disabled_plugins = ["io.containerd.grpc.v1.cri"]',
+    // The opt plugin would create /opt/containerd on the host.
+    'disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]',
     "[grpc]",
     `  address = ${text(address)}`,
     "",

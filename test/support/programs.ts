@@ -1,0 +1,89 @@
+// Installs the programs that tests and benchmarks need. A program counts wherever it came from: Docker's `containerd.io` package
+// provides containerd and runc, and installing Debian's packages of those names would remove Docker.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts";
+
+/** A program's name, or the absolute path of a file, and the Debian package that provides it. */
+const PACKAGES = {
+  busybox: "busybox-static",
+  bzip2: "bzip2",
+  containerd: "containerd",
+  "docker-registry": "docker-registry",
+  etcd: "etcd-server",
+  etcdctl: "etcd-client",
+  fsfreeze: "util-linux",
+  ip: "iproute2",
+  iptables: "iptables",
+  javac: "default-jdk-headless",
+  "mkfs.ext4": "e2fsprogs",
+  mount: "mount",
+  mvn: "maven",
+  nft: "nftables",
+  openssl: "openssl",
+  prometheus: "prometheus",
+  "redis-server": "redis-server",
+  runc: "runc",
+  xz: "xz-utils",
+  "/usr/bin/chromium": "chromium",
+  "/usr/lib/cni/bridge": "containernetworking-plugins",
+  "/usr/lib/python3/dist-packages/marathon": "python3-marathon",
+} as const;
+
+export type Program = keyof typeof PACKAGES;
+
+/** Packages that enable a systemd unit. Tests start their own servers, and the host must not get open ports from them. */
+const UNITS: Readonly<Record<string, string>> = {
+  containerd: "containerd",
+  "docker-registry": "docker-registry",
+  "etcd-server": "etcd",
+  prometheus: "prometheus",
+  "redis-server": "redis-server",
+};
+
+/**
+ * Installs the packages of the missing programs, which needs root and apt-get. It never removes a package.
+ * @throws Error that names what to install by hand
+ */
+export async function ensurePrograms(
+  programs: readonly Program[],
+  env = { ...process.env, PATH: `${process.env.PATH}:${DEFAULT_PATH}` },
+): Promise<void> {
+  const missing = await missingPrograms(programs, env.PATH);
+  if (missing.length === 0) return;
+  const packages = missing.map((program) => PACKAGES[program]);
+  const install = ["install", "--no-remove", "--no-install-recommends", ...packages];
+  const problem = `missing: ${missing.join(", ")}`;
+  if (process.getuid?.() !== 0) throw new Error(`${problem}; as root run: apt-get ${install.join(" ")}`);
+  process.stderr.write(`Installing Debian packages: ${packages.join(", ")}\n`);
+  const aptGet = (args: readonly string[]) => succeeds("apt-get", ["--quiet", "--yes", ...args], env);
+  if (!(await aptGet(install))) {
+    await aptGet(["update"]);
+    if (!(await aptGet(install)))
+      throw new Error(
+        `${problem}; apt-get cannot install ${packages.join(", ")}, or not without removing a package`,
+      );
+  }
+  const units = packages.flatMap((name) => UNITS[name] ?? []);
+  if (units.length > 0) await succeeds("systemctl", ["disable", ...units], env);
+}
+
+async function missingPrograms(programs: readonly Program[], path: string): Promise<readonly Program[]> {
+  const exists = async (program: Program) =>
+    program.startsWith("/")
+      ? existsSync(program)
+      : (await findProgram(program, path, "/", undefined)) !== undefined;
+  const found = await Promise.all(programs.map(exists));
+  return programs.filter((_, at) => found[at] === false);
+}
+
+/** With SYSTEMD_OFFLINE, systemctl ignores the package's request to start its unit. */
+async function succeeds(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
+  const child = spawn(program, args, {
+    stdio: ["ignore", 2, 2],
+    env: { ...env, DEBIAN_FRONTEND: "noninteractive", RUNLEVEL: "1", SYSTEMD_OFFLINE: "1" },
+  });
+  const [code] = await once(child, "exit").catch(() => [1]);
+  return code === 0;
+}
