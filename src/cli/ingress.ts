@@ -1,15 +1,14 @@
 // `tepui ingress`: ports that lead from this machine, or from every agent, to healthy instances of services wherever they run.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
-import { EVERY_AGENT_LABEL } from "../frameworks/services/core/spec.ts";
 import { Ingress } from "../frameworks/services/ingress/ingress.ts";
 import { INGRESS_LOOK_MS } from "../frameworks/services/ingress/limits.ts";
 import { INGRESS_PATH, type IngressApp, targetsOf } from "../frameworks/services/ingress/targets.ts";
-import { launcherCommand } from "../host/launcher.ts";
 import type { LogLevel } from "../host/log-levels.ts";
 import { createTracer } from "../host/pino-tracer.ts";
+import { Denied } from "./api-client.ts";
 import { logSettings, parseHost } from "./common-settings.ts";
-import { applyItems } from "./service-apply.ts";
+import { deployIngress } from "./ingress-everywhere.ts";
 import { type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
 import { messageOf } from "./setting-values.ts";
 import { type Setting, withSettings } from "./settings.ts";
@@ -50,7 +49,7 @@ export function ingressCommand(): Command {
 }
 
 async function run(flags: IngressFlags): Promise<void> {
-  if (flags.everywhere === true) return await runEverywhere(flags);
+  if (flags.everywhere === true) return await deployIngress(flags);
   const tracer = await createTracer({
     level: flags.logLevel,
     name: "ingress",
@@ -58,30 +57,22 @@ async function run(flags: IngressFlags): Promise<void> {
   });
   const ingress = new Ingress(flags.listen, tracer);
   void untilStopped().then(() => process.exit());
+  let hasRoutes = false;
   for (;;) {
     try {
       const client = await servicesClient(flags);
       for (;;) {
         const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
         ingress.lead(targetsOf(apps));
+        hasRoutes = true;
         await sleep(INGRESS_LOOK_MS);
       }
     } catch (error) {
+      // Without a valid credential it would seem to run and never open a port.
+      if (error instanceof Denied && !hasRoutes) throw error;
       // What is open leads where it led.
       tracer.warn("ingress.no-services", { error: messageOf(error) });
       await sleep(INGRESS_LOOK_MS);
     }
   }
-}
-
-async function runEverywhere(flags: IngressFlags): Promise<void> {
-  const { listen, master, services } = flags;
-  const where = services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
-  const body = {
-    id: "/ingress",
-    args: [...launcherCommand(), "ingress", "--listen", listen, ...where],
-    ...{ cpus: 0.1, mem: 128 },
-    labels: { [EVERY_AGENT_LABEL]: "true" },
-  };
-  await applyItems([{ kind: "app", place: "ingress", body }], flags);
 }

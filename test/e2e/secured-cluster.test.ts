@@ -66,3 +66,26 @@ test("a container on the host's network resolves names through its agent, also a
     inClient(`nslookup -type=a shop.marathon.mesos ${server}`),
   );
 });
+
+test("the ingress opens its port on every agent, with a read-only token that its definition does not contain", async () => {
+  await expect(run("tepui ingress --everywhere")).rejects.toThrow("takes an admin");
+  await run("tepui ingress --everywhere && tepui ingress --everywhere", cluster.admin);
+  for (const { address } of cluster.servers)
+    expect(await eventually("a response", () => run(`curl -sf ${address}:9080`))).toBe("Welcome to nginx\n");
+  const tokens: { principal: string; id: string }[] = JSON.parse(
+    await run("tepui tokens list --json", cluster.admin),
+  );
+  const own = tokens.filter(({ principal }) => principal === "tepui-ingress");
+  expect(own).toMatchObject([{ role: "viewer" }]);
+  const definition = await run("tepui service show ingress --json");
+  expect(definition).toContain("ingress/token");
+  expect(definition).not.toContain(`tepui_${own[0]?.id}`);
+});
+
+test("an ingress without a credential exits with the reason", async () => {
+  const { TEPUI_TOKEN: _token, ...anonymous } = operator;
+  expect(await cluster.workstation.shell("timeout 30 tepui ingress", { env: anonymous })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("only to those it knows"),
+  });
+});

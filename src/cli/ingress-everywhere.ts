@@ -1,0 +1,92 @@
+// `tepui ingress --everywhere`: deploys the ingress as a service with one instance on every agent. On a secured cluster the
+// instances authenticate with a read-only token, which the definition refers to as a secret.
+
+import { trustFromEnvironment } from "../contract/cluster-request.ts";
+import { EVERY_AGENT_LABEL } from "../frameworks/services/core/spec.ts";
+import { launcherCommand } from "../host/launcher.ts";
+import { ask } from "./api-client.ts";
+import { leaderOf } from "./leader.ts";
+import { leaderJson, type OperatorFlags, patienceOf, tellLeader } from "./operator-client.ts";
+import { applyItems } from "./service-apply.ts";
+import { FRAMEWORK, type ServiceFlags } from "./service-client.ts";
+import { messageOf } from "./setting-values.ts";
+
+const ID = "/ingress";
+const PRINCIPAL = "tepui-ingress";
+const SECRET = "ingress/token";
+/** Names the token by its id, so that a new token restarts the instances. */
+const TOKEN_LABEL = "TEPUI_INGRESS_TOKEN_ID";
+const TOKENS_PATH = "/tepui/v1/tokens";
+const LEADER_TIMEOUT_SECONDS = 10;
+
+interface EverywhereFlags extends ServiceFlags {
+  readonly listen: string;
+}
+
+export async function deployIngress(flags: EverywhereFlags): Promise<void> {
+  const { listen, master, services } = flags;
+  const operator = { master, timeout: LEADER_TIMEOUT_SECONDS };
+  const tokenId = (await needsCredential(operator)) ? await storeNewToken(operator) : undefined;
+  const ca = trustFromEnvironment()?.ca;
+  const where = services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
+  const body = {
+    id: ID,
+    args: [...launcherCommand(), "ingress", "--listen", listen, ...where],
+    ...{ cpus: 0.1, mem: 128 },
+    labels: { [EVERY_AGENT_LABEL]: "true", ...(tokenId === undefined ? {} : { [TOKEN_LABEL]: tokenId }) },
+    env: {
+      ...(ca === undefined ? {} : { TEPUI_CA: String(ca) }),
+      ...(tokenId === undefined ? {} : { TEPUI_TOKEN: { secret: "token" } }),
+    },
+    ...(tokenId === undefined ? {} : { secrets: { token: { source: SECRET } } }),
+  };
+  await applyItems([{ kind: "app", place: "ingress", body }], flags);
+  if (tokenId !== undefined) await revokeTokensExcept(tokenId, operator);
+}
+
+/** Whether the cluster rejects a client that presents nothing. */
+async function needsCredential(flags: OperatorFlags): Promise<boolean> {
+  const url = `http://${await leaderOf(patienceOf(flags))}/frameworks`;
+  const { cert } = trustFromEnvironment() ?? {};
+  // A request of this process would present the certificate.
+  return cert !== undefined || (await ask(url, "GET", undefined, undefined, {})).status === 401;
+}
+
+/** @returns the token's id */
+async function storeNewToken(flags: OperatorFlags): Promise<string> {
+  const request = JSON.stringify({ principal: PRINCIPAL, role: "viewer", seconds: null });
+  const response = await tellLeader(flags, "POST", TOKENS_PATH, request).catch((error: unknown) => {
+    throw new Error(`cannot create a token for the ingress, which takes an admin: ${messageOf(error)}`);
+  });
+  const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };
+  try {
+    await storeSecret(token, flags);
+  } catch (error) {
+    await revoke(id, flags);
+    throw error;
+  }
+  return id;
+}
+
+/** In the store of the principal that the services run as. */
+async function storeSecret(value: string, flags: OperatorFlags): Promise<void> {
+  const { frameworks } = (await leaderJson("/frameworks", patienceOf(flags))) as {
+    readonly frameworks: readonly { readonly name: string; readonly principal?: string }[];
+  };
+  const owner = frameworks.find(({ name }) => name === FRAMEWORK)?.principal;
+  if (owner === undefined) throw new Error("no services run in this cluster; start them with tepui services");
+  const change = JSON.stringify({ put: { [`secret/${SECRET}`]: { value, secret: true } } });
+  await tellLeader(flags, "POST", `/tepui/v1/stores/${FRAMEWORK}?${new URLSearchParams({ owner })}`, change);
+}
+
+async function revokeTokensExcept(current: string, flags: OperatorFlags): Promise<void> {
+  const { tokens } = (await leaderJson(TOKENS_PATH, patienceOf(flags))) as {
+    readonly tokens: readonly { readonly id: string; readonly principal: string }[];
+  };
+  for (const { id, principal } of tokens)
+    if (principal === PRINCIPAL && id !== current) await revoke(id, flags);
+}
+
+async function revoke(id: string, flags: OperatorFlags): Promise<void> {
+  await tellLeader(flags, "DELETE", `${TOKENS_PATH}?${new URLSearchParams({ id })}`, undefined);
+}
