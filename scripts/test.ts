@@ -13,6 +13,7 @@ const PACKAGES = [
   "busybox-static",
   "docker-registry",
   "redis-server",
+  "bind9-dnsutils",
   "openssl",
   "iproute2",
   "nftables",

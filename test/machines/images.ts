@@ -9,7 +9,7 @@ import type { Machine } from "./machine.ts";
 const PORT = 5000;
 
 function webServer(greeting: string): Readonly<Record<string, unknown>> {
-  const script = `mkdir /www; echo '${greeting}' > /www/index.html; trap exit TERM; httpd -f -p 80 -h /www & wait`;
+  const script = `echo started; mkdir /www; echo '${greeting}' > /www/index.html; trap exit TERM; httpd -f -p 80 -h /www & wait`;
   return { Cmd: ["/bin/sh", "-c", script] };
 }
 

@@ -1,4 +1,5 @@
-// A machine made of namespaces, with its own network, hostname, process ids, /etc, /run and /var/lib. Programs run on it with
+// A machine made of namespaces, with its own network, hostname, process ids, /etc, /run, /var/lib and /usr/local/bin.
+// Programs run on it with
 // their default paths and ports. Every process on it ends with its init, and the init ends with the process that booted it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -37,6 +38,7 @@ export interface Daemon {
 /** $1 is the machine's directory. While the shell waits for `cat` it reaps orphans, as an init must. */
 const INIT = `set -e
 mount -t overlay overlay -o "lowerdir=/etc,upperdir=$1/etc,workdir=$1/etc-work" /etc
+mount -t overlay overlay -o "lowerdir=/usr/local/bin,upperdir=$1/bin,workdir=$1/bin-work" /usr/local/bin
 mount --bind "$1/var-lib" /var/lib
 mount -t tmpfs tmpfs /run
 mount --make-rshared /
@@ -55,7 +57,7 @@ export class Machine {
 
   static async boot(options: MachineOptions): Promise<Machine> {
     const { directory, hostname, nameserver, network } = options;
-    for (const name of ["etc", "etc-work", "var-lib", "home", "logs"])
+    for (const name of ["etc", "etc-work", "bin", "bin-work", "var-lib", "home", "logs"])
       await mkdir(join(directory, name), { recursive: true });
     const etc = { hostname, hosts: "127.0.0.1 localhost", "resolv.conf": `nameserver ${nameserver}` };
     for (const [name, line] of Object.entries(etc))

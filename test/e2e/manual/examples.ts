@@ -1,0 +1,58 @@
+// The shell examples of the README and the task pages, split into commands.
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+export const ROOT = join(import.meta.dirname, "../../..");
+
+const TASK_PAGES = [
+  ...["services", "secrets", "jobs", "names", "store", "containers", "scheduling", "history", "monitoring"],
+  ...["commands", "troubleshooting", "access", "operations"],
+];
+const FENCED = /^( *)```(\w*)\n(.*?)^\1```$/gms;
+
+export interface Example {
+  readonly page: string;
+  readonly line: number;
+  readonly commands: readonly string[];
+}
+
+export function manualExamples(): readonly Example[] {
+  return ["README.md", ...TASK_PAGES.map((name) => `docs/${name}.md`)]
+    .filter((page) => existsSync(join(ROOT, page)))
+    .flatMap((page) => examplesIn(page, readFileSync(join(ROOT, page), "utf8")));
+}
+
+/** A block is an example if it is marked as shell, or has lines that start with a prompt. */
+export function examplesIn(page: string, markdown: string): readonly Example[] {
+  return [...markdown.matchAll(FENCED)].flatMap(
+    ({ 1: indent = "", 2: language = "", 3: body = "", index }) => {
+      const lines = body.split("\n").map((line) => line.slice(indent.length));
+      const hasPrompts = lines.some((line) => line.startsWith("$ "));
+      if (!hasPrompts && !["sh", "bash", "shell"].includes(language)) return [];
+      return {
+        page,
+        line: markdown.slice(0, index).split("\n").length,
+        commands: commandsIn(lines, hasPrompts),
+      };
+    },
+  );
+}
+
+function commandsIn(lines: readonly string[], hasPrompts: boolean): readonly string[] {
+  const commands: string[] = [];
+  let pending: string | null = null;
+  for (const line of lines) {
+    if (pending !== null) pending = `${pending}\n${line}`;
+    else if (hasPrompts ? line.startsWith("$ ") : /^\s*[^\s#]/.test(line)) pending = line.replace(/^\$ /, "");
+    if (pending === null || !isComplete(pending)) continue;
+    commands.push(pending);
+    pending = null;
+  }
+  // An unfinished command is run too, and fails.
+  return pending === null ? commands : [...commands, pending];
+}
+
+function isComplete(command: string): boolean {
+  return !command.endsWith("\\") && spawnSync("bash", ["-n", "-c", command]).stderr.length === 0;
+}

@@ -1,0 +1,73 @@
+// What the test has to know about single commands of the manual. A command without a rule runs as written, on both clusters, and
+// must exit with 0. On the secured cluster it runs as the operator `kim`, who has a token and no certificate.
+
+export type ClusterKind = "up" | "secured";
+
+export interface Rule {
+  readonly command: RegExp;
+  /** The rule holds on this cluster only. */
+  readonly on?: ClusterKind;
+  /** Why the command is not run. */
+  readonly skip?: string;
+  /** Shell code that creates what the example takes for granted. */
+  readonly given?: string;
+  /** A value that readers fill in, and the test's value for it. */
+  readonly fill?: readonly [RegExp, string];
+  /** Extended regular expression that the output must match. */
+  readonly prints?: string;
+  /** The command does not exit by itself; it is stopped when its output matches this. */
+  readonly until?: string;
+  /** The block is an admin's. */
+  readonly admin?: true;
+  /** The block removes a part of the cluster. Such blocks run after all others, in this order. */
+  readonly last?: number;
+}
+
+const AGENT = "$(tepui agents list --json | grep -o '[0-9a-f-]*-S[0-9]*' | head -1)";
+const WEB = "tepui service run --name web --image nginx -p 80";
+const NO_AUTHENTICATION = "`tepui up` has no authentication";
+
+export const RULES: readonly Rule[] = [
+  { command: /^npm ci /, skip: "installs from a registry, and `npm test` would run this test again" },
+  { command: /build:java|pyspark|spark-submit/, skip: "downloads Spark; `npm run test:spark` runs it" },
+  { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
+  { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
+  { command: /^tepui (login|certificates|agents release) /, on: "up", skip: NO_AUTHENTICATION },
+  { command: /^tepui members (add|remove) /, on: "up", skip: "needs a fourth machine" },
+
+  { command: /tepui run -- echo hello/, prints: "^hello" },
+  { command: /tepui why pi\b/, given: "framework pi" },
+  { command: /tepui why shop\b/, given: "framework shop" },
+  {
+    command: /^tepui whatif /,
+    given:
+      "[ -e whatif-start ] || date +%T > whatif-start; for role in batch web eng; do framework in-$role $role; done",
+  },
+  { command: /NAME-OR-ID/, given: "framework old", fill: [/NAME-OR-ID/, "'run old' --yes"] },
+  { command: /tepui run -it /, fill: [/^/, "in_terminal 'echo $((6 * 7)); exit' "], prints: "42" },
+  { command: /\.\/server$/, fill: [/\.\/server/, "'echo ok > health; busybox httpd -f -p 18080 & sleep 1'"] },
+  { command: /service logs -f web/, until: "==> web" },
+  { command: /tepui ingress --everywhere/, admin: true },
+  { command: /ANY-AGENT/, fill: [/ANY-AGENT/, "--retry 20 --retry-all-errors --retry-delay 1 localhost"] },
+  { command: /:9080/, on: "secured", fill: [/ localhost/, " 10.0.0.3"] },
+  { command: /^curl .*:9080/, prints: "Welcome to nginx" },
+  { command: /job logs nightly/, given: "tepui job run --name nightly -- 'echo saved'", prints: "saved" },
+  { command: /^dig /, given: WEB, prints: "^_?web.*IN\\s+(A|SRV)\\s+[0-9]" },
+  { command: /^dig /, on: "up", fill: [/@10\.0\.0\.1/, "@127.0.0.1 -p 5053"] },
+  { command: /\?watch/, until: '"kind"' },
+  { command: /AGENT-ID/, fill: [/AGENT-ID/, AGENT] },
+  { command: /--at \d\d:\d\d/, fill: [/--at \d\d:\d\d/, "--at $(sleep 1; date +%T)"] },
+  { command: /--from \d\d:\d\d/, fill: [/--from \d\d:\d\d/, "--from $(cat whatif-start)"] },
+  { command: /at=\d{4}-/, fill: [/at=[\dT:-]+Z/, "at='$(date -u +%FT%TZ)'"], prints: "TASK_RUNNING" },
+  { command: /^prometheus /, until: "ready to receive web requests" },
+  { command: /completion fish/, given: "mkdir -p ~/.config/fish/completions" },
+  { command: /^tepui (tokens|certificates|members) /, admin: true },
+  { command: /^tepui log export /, given: "mkdir -p backup", fill: [/\/backup/, "backup"] },
+  {
+    command: /^tepui restore /,
+    fill: [/\/backup\/\S+ --data-dir \S+/, "backup/tepui-* --data-dir restored"],
+  },
+  { command: /^tepui agents \S+ host-7/, fill: [/host-7/, '"$(hostname_or_id host-2)"'], last: 1 },
+  { command: /^tepui certificates revoke /, last: 2 },
+  { command: /^tepui members add m4 /, last: 3 },
+];
