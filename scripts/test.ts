@@ -13,6 +13,7 @@ const PROGRAMS = [
   "busybox",
   "docker-registry",
   "redis-server",
+  "bind9-dnsutils",
   "openssl",
   "ip",
   "nft",
