@@ -1,6 +1,7 @@
 // The services as one caller sees and changes them, where it may not do so with all: apps, pods and groups that it may not see are not
 // there for it, and what would change one that it may not change is refused as a whole.
 import { err, type Result } from "../../../kernel/result.ts";
+import { rollbackTarget } from "../core/healthy-versions.ts";
 import { isSameValue } from "../core/same-value.ts";
 import { countOf, isSameConfig } from "../core/spec.ts";
 import { keysOfChanges } from "../definitions/changed-map.ts";
@@ -79,8 +80,10 @@ export class RestrictedServices implements UsedServices {
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<Changed | undefined, Locked | Refusal>> {
-    const deployment = this.#services.state().deployments.get(id);
-    const restored = options.force ? [] : [...(deployment?.before.values() ?? [])];
+    const { deployments, versions } = this.#services.state();
+    const deployment = deployments.get(id);
+    const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
+    const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
     const needs = needsOfAll(restored);
     await this.#rights.askAbout(needs);
     const objection =

@@ -98,7 +98,7 @@ export function cancelDeployment(
   }
   const targets: Specs = new Map();
   for (const [specId, old] of deployment.before) {
-    targets.set(specId, old && rollbackTarget(core, old));
+    targets.set(specId, old && rollbackTarget(core.book.versions, old));
     usePorts(core, deployment.after.get(specId), targets.get(specId));
   }
   return deploy(core, newVersion(core), targets, wantedOf(core).groups, reason);

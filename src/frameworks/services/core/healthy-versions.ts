@@ -1,6 +1,6 @@
 // Records which versions were fully healthy, so that a rollback skips those that never were.
 import { hasSameVolumes } from "../definitions/volume-changes.ts";
-import type { RunSpec } from "../model.ts";
+import type { RunSpec, ServicesState } from "../model.ts";
 import { type Core, keep } from "./core.ts";
 import { configOf, countOf, versionOf } from "./spec.ts";
 
@@ -19,9 +19,9 @@ export function markHealthy(core: Core, spec: RunSpec): void {
  * The version that a cancelled deployment returns to: `previous`, unless its configuration was never healthy and an older one was.
  * Older releases recorded no health, so their versions roll back to `previous`.
  */
-export function rollbackTarget(core: Core, previous: RunSpec): RunSpec {
+export function rollbackTarget(versions: Pick<ServicesState["versions"], "get">, previous: RunSpec): RunSpec {
   if (countOf(previous) === 0) return previous;
-  const healthy = [...(core.book.versions.get(previous.definition.id)?.values() ?? [])]
+  const healthy = [...(versions.get(previous.definition.id)?.values() ?? [])]
     .filter((each) => each.wasHealthy === true && versionOf(each) <= versionOf(previous))
     .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
   const [newest] = healthy;

@@ -642,6 +642,32 @@ test.each(["YOUNGEST_FIRST", "OLDEST_FIRST"] as const)(
   },
 );
 
+test("a store without health records or agent addresses gains them, and nothing restarts", async () => {
+  const world = await running();
+  await world.clock.advance(5 * SECOND);
+  world.kill();
+  for (const [key, entry] of world.store) {
+    if (entry.kind !== "spec" || entry.value === undefined) continue;
+    const { wasHealthy: _, ...value } = entry.value;
+    world.store.set(key, { ...entry, value });
+  }
+  world.start();
+  const offer = {
+    id: { value: "o" },
+    framework_id: { value: "f" },
+    agent_id: { value: "a0" },
+    hostname: "host-a0",
+  };
+  const url = { scheme: "http", address: { ip: "192.0.2.7", port: 5051 } };
+  await world.answered(world.services.take({ kind: "offers", offers: [{ ...offer, url }] }));
+  expect([...world.store.values()]).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ kind: "spec", value: expect.objectContaining({ wasHealthy: true }) }),
+    ]),
+  );
+  expect(instancesOf(world)).toMatchObject([{ incarnation: 1, place: { address: "192.0.2.7" } }]);
+});
+
 describe("an app with data on its agents' disks", () => {
   const container = {
     type: "MESOS",
@@ -737,6 +763,19 @@ describe("an app with data on its agents' disks", () => {
       expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(["new"]);
     },
   );
+
+  test("on every agent keeps its volumes through an update and a scale to 0", async () => {
+    const labels = { TEPUI_EVERY_AGENT: "true" };
+    const world = await start({ labels });
+    const volumes = placesOf(world).map(([, , id]) => id);
+    for (const instances of [1, 0, 1]) {
+      await world.change(web({ ...resident, labels, cmd: "new", instances }));
+      await world.settle();
+      await world.clock.advance(10 * SECOND);
+    }
+    expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(["new", "new", "new"]);
+    expect(placesOf(world).map(([, , id]) => id)).toEqual(volumes);
+  });
 
   test("keeps its volume when its first deployment is cancelled", async () => {
     const world = await start({ instances: 0 });
