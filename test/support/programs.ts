@@ -11,6 +11,8 @@ const PACKAGES = {
   bzip2: "bzip2",
   containerd: "containerd",
   "docker-registry": "docker-registry",
+  curl: "curl",
+  dig: "bind9-dnsutils",
   etcd: "etcd-server",
   etcdctl: "etcd-client",
   fsfreeze: "util-linux",
