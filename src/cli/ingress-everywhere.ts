@@ -5,10 +5,9 @@ import { trustFromEnvironment } from "../contract/cluster-request.ts";
 import { EVERY_AGENT_LABEL } from "../frameworks/services/core/spec.ts";
 import { launcherCommand } from "../host/launcher.ts";
 import { ask } from "./api-client.ts";
-import { leaderOf } from "./leader.ts";
 import { leaderJson, type OperatorFlags, patienceOf, tellLeader } from "./operator-client.ts";
 import { applyItems } from "./service-apply.ts";
-import { FRAMEWORK, type ServiceFlags } from "./service-client.ts";
+import { type ServiceFlags, type ServicesClient, servicesClient } from "./service-client.ts";
 import { messageOf } from "./setting-values.ts";
 
 const ID = "/ingress";
@@ -25,8 +24,9 @@ interface EverywhereFlags extends ServiceFlags {
 
 export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   const { listen, master, services } = flags;
+  const client = await servicesClient(flags);
   const operator = { master, timeout: LEADER_TIMEOUT_SECONDS };
-  const tokenId = (await needsCredential(operator)) ? await storeNewToken(operator) : undefined;
+  const tokenId = (await isSecured(flags)) ? await storeNewToken(client, operator) : undefined;
   const ca = trustFromEnvironment()?.ca;
   const where = services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
   const body = {
@@ -44,39 +44,32 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   if (tokenId !== undefined) await revokeTokensExcept(tokenId, operator);
 }
 
-/** Whether the cluster rejects a client that presents nothing. */
-async function needsCredential(flags: OperatorFlags): Promise<boolean> {
-  const url = `http://${await leaderOf(patienceOf(flags))}/frameworks`;
-  const { cert } = trustFromEnvironment() ?? {};
+/** Whether the cluster rejects a client without a credential. */
+async function isSecured({ master, services }: ServiceFlags): Promise<boolean> {
   // A request of this process would present the certificate.
-  return cert !== undefined || (await ask(url, "GET", undefined, undefined, {})).status === 401;
+  if (trustFromEnvironment()?.cert !== undefined) return true;
+  const paths =
+    services?.map((address) => `${address}/v2/apps`) ?? master.map((address) => `${address}/tepui/v1/status`);
+  const responses = await Promise.all(
+    paths.map((path) => ask(`http://${path}`, "GET", undefined, undefined, {}).catch(() => null)),
+  );
+  return responses.some((response) => response?.status === 401);
 }
 
 /** @returns the token's id */
-async function storeNewToken(flags: OperatorFlags): Promise<string> {
+async function storeNewToken(client: ServicesClient, flags: OperatorFlags): Promise<string> {
   const request = JSON.stringify({ principal: PRINCIPAL, role: "viewer", seconds: null });
   const response = await tellLeader(flags, "POST", TOKENS_PATH, request).catch((error: unknown) => {
     throw new Error(`cannot create a token for the ingress, which takes an admin: ${messageOf(error)}`);
   });
   const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };
   try {
-    await storeSecret(token, flags);
+    await client.send("PUT", `/v2/secrets/${SECRET}`, { value: token });
   } catch (error) {
     await revoke(id, flags);
     throw error;
   }
   return id;
-}
-
-/** In the store of the principal that the services run as. */
-async function storeSecret(value: string, flags: OperatorFlags): Promise<void> {
-  const { frameworks } = (await leaderJson("/frameworks", patienceOf(flags))) as {
-    readonly frameworks: readonly { readonly name: string; readonly principal?: string }[];
-  };
-  const owner = frameworks.find(({ name }) => name === FRAMEWORK)?.principal;
-  if (owner === undefined) throw new Error("no services run in this cluster; start them with tepui services");
-  const change = JSON.stringify({ put: { [`secret/${SECRET}`]: { value, secret: true } } });
-  await tellLeader(flags, "POST", `/tepui/v1/stores/${FRAMEWORK}?${new URLSearchParams({ owner })}`, change);
 }
 
 async function revokeTokensExcept(current: string, flags: OperatorFlags): Promise<void> {

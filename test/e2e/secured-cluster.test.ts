@@ -69,7 +69,9 @@ test("a container on the host's network resolves names through its agent, also a
 
 test("the ingress opens its port on every agent, with a read-only token that its definition does not contain", async () => {
   await expect(run("tepui ingress --everywhere")).rejects.toThrow("takes an admin");
-  await run("tepui ingress --everywhere && tepui ingress --everywhere", cluster.admin);
+  await run("tepui ingress --everywhere", cluster.admin);
+  // Again, by an admin with a token: this replaces the ingress' token.
+  await run("tepui ingress --everywhere", await cluster.user("alex", "admin"));
   for (const { address } of cluster.servers)
     expect(await eventually("a response", () => run(`curl -sf ${address}:9080`))).toBe("Welcome to nginx\n");
   const tokens: { principal: string; id: string }[] = JSON.parse(

@@ -121,7 +121,6 @@ function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
       ? { listen: address.host, port: address.port + DEFAULT_PORTS.services - DEFAULT_PORTS.api }
       : { listen: "0.0.0.0" }),
     hostname: address.host,
-    "enable-features": "secrets",
     "tls-cert": "services.pem",
     "tls-key": "services.key",
     "tls-ca": "ca.pem",

@@ -44,3 +44,23 @@ test("certificates are renewed for all machines, and nothing else of theirs is t
   const authority = new X509Certificate(after[4] ?? "");
   expect(new X509Certificate(after[0] ?? "").verify(authority.publicKey)).toBe(true);
 });
+
+test("a master that is added later gets the credentials of the others, or none if they have none", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-password-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  const add = (host: string) =>
+    setupCommand().parseAsync([join(parent, "c"), "--masters", host], { from: "user" });
+  const read = (file: string) => readFile(join(parent, "c", file), "utf8");
+  await add("10.0.0.1");
+  const password = (await read("admin/password")).trim();
+  expect(printed.mock.calls.join("")).not.toContain(password);
+  await add("10.0.0.2");
+  for (const master of ["m1", "m2"])
+    expect(await read(`${master}/credentials`)).toContain(`admin ${password} admin`);
+  // As in a directory from before setup made passwords.
+  await rm(join(parent, "c/authority/credentials"));
+  await add("10.0.0.3");
+  expect(JSON.parse(await read("m3/master.json"))).not.toHaveProperty("credentials");
+});
