@@ -100,7 +100,8 @@ async function reportsOn(
 ): Promise<readonly Report[]> {
   const found = await source.reports(subject, needs).catch((error: Error) => error);
   if (found instanceof Error && !(found instanceof NothingCalled)) throw found;
-  const isKept = ({ framework, task }: Report) => task !== null && KEEPER_NAMES.includes(framework.name);
+  const isKept = ({ framework, task }: Report) =>
+    (task !== null || diagnosis !== undefined) && KEEPER_NAMES.includes(framework.name);
   const waiter = found instanceof Error || found.every(isKept) ? await source.waiter(subject) : null;
   if (waiter !== null) return await source.reports(waiter.frameworkId, needs ?? needsText(waiter.needs));
   if (!(found instanceof Error)) return found;

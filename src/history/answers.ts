@@ -225,7 +225,10 @@ async function whyAt(
     if (brief === "true") return briefsOn(state, now, subject, resources, words);
     const subjects = findSubjects(state, subject, words.namesTask(subject));
     const diagnoses = diagnosesOf(state, subject, words.inflate);
-    const reports = subjects.flatMap((each) => why(state, now, each, resources) ?? []);
+    // A service or a job that has never had a task is reported with its scheduler.
+    const scheduler = subjects.length === 0 && diagnoses[0] !== undefined ? KEEPERS[diagnoses[0].kind] : null;
+    const reported = scheduler === null ? subjects : findSubjects(state, scheduler, () => false);
+    const reports = reported.flatMap((each) => why(state, now, each, resources) ?? []);
     const shown = reports.map((report) => {
       const readable = JSON.parse(whyJson(report)) as Readable<WhyReport>;
       return { ...readable, text: words.whyText(readable) };

@@ -1,0 +1,199 @@
+// Provokes each cause on real processes and checks that every client names that cause and no other.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Browser, chromium, type Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/text.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { tepui } from "../../support/tepui.ts";
+
+let directory: string;
+let runtime: PreparedRuntime;
+let cluster: TestCluster;
+let browser: Browser;
+let page: Page;
+
+const SERVER = "exec python3 -m http.server --bind 127.0.0.1 $PORT0";
+const PORT = { portDefinitions: [{ port: 0, name: "http" }] };
+const HEALTH = { protocol: "HTTP", path: "/missing", gracePeriodSeconds: 0, intervalSeconds: 1 };
+const VOLUME = { containerPath: "data", mode: "RW", persistent: { size: 10 } };
+const SLOW = { backoffSeconds: 300 };
+
+/** Name, definition, the cause's label and its text. */
+const CASES: readonly (readonly [string, object, string, RegExp])[] = [
+  ["crash", { cmd: "echo no database >&2; exit 3", ...SLOW }, "crash loop", /status 3 .*next attempt at 20/],
+  ["done", { cmd: "true", ...SLOW }, "crash loop", /status 0/],
+  [
+    "sick",
+    { cmd: SERVER, ...PORT, healthChecks: [{ ...HEALTH, maxConsecutiveFailures: 0 }] },
+    "health check",
+    /HTTP \/missing fails: HTTP status 404/,
+  ],
+  [
+    "killed",
+    { ...PORT, healthChecks: [{ ...HEALTH, intervalSeconds: 3, maxConsecutiveFailures: 1 }] },
+    "health check",
+    /ECONNREFUSED.*\d+ restart/,
+  ],
+  [
+    "unready",
+    { ...PORT, readinessChecks: [{ path: "/ready", portName: "http" }] },
+    "not ready",
+    /HTTP \/ready/,
+  ],
+  [
+    "fetch",
+    { fetch: [{ uri: "/no/such/file" }], ...SLOW },
+    "launch failed",
+    /Failed to fetch '\/no\/such\/file'/,
+  ],
+  [
+    "small/quota",
+    { role: "small", cpus: 0.2, instances: 3 },
+    "quota",
+    /role small uses 0.2 of its limit of 0.3 CPUs/,
+  ],
+  ["rack", { constraints: [["rack", "IS", "r9"]] }, "constraint", /no agent satisfies rack IS r9/],
+  [
+    "port",
+    { portDefinitions: [{ port: 81 }], requirePorts: true },
+    "port unavailable",
+    /no agent offers port 81/,
+  ],
+  ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs; the largest has 4/],
+];
+
+const cli = async (...words: readonly string[]) =>
+  (await tepui([...words, "--master", cluster.apis.join()])).stdout;
+const create = (id: string, app: object) =>
+  postJson(`http://${cluster.services?.api}/v2/apps`, { id, cmd: "sleep 1000", cpus: 0.1, mem: 32, ...app });
+
+async function diagnosed(
+  name: string,
+  isExpected: (report: DiagnosisReport) => boolean,
+): Promise<DiagnosisReport> {
+  let last: DiagnosisReport | undefined;
+  const probe = async () => {
+    const response = await getJson(`http://${cluster.apis[0]}/tepui/v1/history/diagnoses?search=${name}`);
+    [last] = (response as { diagnoses: DiagnosisReport[] }).diagnoses;
+    return last !== undefined && isExpected(last) && last;
+  };
+  return await eventually(`the diagnosis of ${name}`, probe, 40_000, () => JSON.stringify(last));
+}
+
+async function expectEveryClient(name: string, label: string, text: RegExp): Promise<void> {
+  await diagnosed(name, ({ causes }) => causes.some((cause) => text.test(cause.text)));
+  const at = new Date().toISOString();
+  const outputs = await Promise.all([
+    cli("why", name),
+    cli("why", name, "--at", at),
+    cli("service", "show", name),
+    tepui(["debug", join(cluster.dataDirectory, "m1"), "--at", at, "why", name]).then(({ stdout }) => stdout),
+  ]);
+  for (const output of outputs) {
+    const causes = output.split("\n").filter((line) => /^ {2}[a-z ]+: /.test(line));
+    expect(causes, output).toEqual([expect.stringMatching(text)]);
+    expect(causes[0]).toContain(`  ${label}: `);
+  }
+  expect(await cli("service", "ls", name)).toMatch(new RegExp(`Z +${label}$`, "m"));
+  await page.goto(`http://${cluster.apis[0]}/ui/services/${encodeURIComponent(`/${name}`)}`);
+  await page.locator(".diagnosis", { hasText: text }).waitFor();
+  expect(await page.locator(".diagnosis strong").allTextContents()).toEqual([`${label}:`]);
+}
+
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), "tepui-diagnosis-"));
+  runtime = await chooseRuntime("containerd", directory);
+  cluster = await startTestCluster({
+    masters: 1,
+    masterFlags: ["--agent-reconnect-timeout", "20"],
+    hasServices: true,
+    agentFlags: runtime.agentFlags,
+  });
+  await cluster.ready();
+  const quota_configs = [{ role: "small", limits: { cpus: { value: 0.3 } } }];
+  await postJson(`http://${cluster.apis[0]}/api/v1`, {
+    type: "UPDATE_QUOTA",
+    update_quota: { quota_configs },
+  });
+  await eventually("the services API", () => getJson(`http://${cluster.services?.api}/v2/apps`));
+  for (const [name, app] of CASES) await create(name, app);
+  // The image is in no registry: this address is the cluster's own master.
+  await create("image", {
+    container: { type: "DOCKER", docker: { image: `${cluster.apis[0]}/none:1` } },
+    ...SLOW,
+  });
+  await create("flaky", { cmd: "sleep 2; exit 1" });
+  await create("web", {
+    cmd: SERVER,
+    ...PORT,
+    healthChecks: [{ ...HEALTH, path: "/", gracePeriodSeconds: 300 }],
+  });
+  await create("data/db", { role: "data", container: { type: "MESOS", volumes: [VOLUME] } });
+  browser = await chromium.launch({
+    executablePath: "/usr/bin/chromium",
+    args: [
+      "--disable-gpu",
+      "--no-first-run",
+      "--disable-background-networking",
+      "--disable-component-update",
+    ],
+  });
+  page = await browser.newPage();
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.destroy();
+  await runtime?.close();
+  await rm(directory, { recursive: true, force: true });
+});
+
+test.each(CASES)("%s", (name, _app, label, text) => expectEveryClient(name, label, text));
+
+test("image pull", () => expectEveryClient("image", "image pull failed", /none:1/));
+
+test("live clients show the stderr of the crashed task, and JSON has the exit code", async () => {
+  expect(await cli("why", "crash")).toContain("stderr:\n    no database\n");
+  expect(JSON.parse(await cli("service", "show", "crash", "--json"))).toMatchObject({
+    instances: 1,
+    diagnosis: { causes: [{ kind: "crash-loop", exitCode: 3 }] },
+  });
+  await page.goto(`http://${cluster.apis[0]}/ui/services/%2Fcrash`);
+  await page.locator(".diagnosis pre", { hasText: "no database" }).waitFor();
+});
+
+test("a service that keeps crashing is in a crash loop while it runs", async () => {
+  const isLooping = ({ running, causes }: DiagnosisReport) => running === 1 && causes.length > 0;
+  expect((await diagnosed("flaky", isLooping)).causes).toMatchObject([{ kind: "crash-loop", exitCode: 1 }]);
+});
+
+test("a pending job has the same placement causes", async () => {
+  await cli("job", "run", "--name", "batch", "--role", "small", "--cpus", "0.2", "-d", "--", "true");
+  await diagnosed("batch", ({ causes }) => causes.length > 0);
+  expect(await cli("why", "batch")).toMatch(/^Job batch: 0 running\.\n {2}quota: role small [^\n]*\n$/);
+});
+
+test("a lost agent is named as soon as the master notices", async () => {
+  for (const name of ["web", "data/db"])
+    await diagnosed(name, ({ running, causes }) => running === 1 && causes.length === 0);
+  expect(await cli("why", "web")).toBe("Service /web: 1 of 1 running, no problem found.\n");
+  await cluster.agents[0]?.end("SIGKILL");
+  try {
+    await expectEveryClient("web", "agent unreachable", /has been (disconnected|unreachable)/);
+    expect(await cli("service", "show", "web")).not.toContain("healthy");
+    expect(await cli("service", "ls", "web")).toMatch(/^\/web +0\/1 +0\/1 /m);
+    await expectEveryClient("data/db", "volume unavailable", /holds the persistent volume/);
+    await eventually(
+      "the agent to be listed",
+      async () => / unreachable /.test(await cli("agents", "list")),
+      90_000,
+    );
+    await expectEveryClient("web", "agent unreachable", /has been unreachable/);
+  } finally {
+    cluster.agents[0]?.start();
+    await cluster.ready();
+  }
+});
