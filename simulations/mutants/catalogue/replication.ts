@@ -54,7 +54,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: showsStaleReads,
-    seed: 327,
+    seed: 1_759,
     ticks: 3_000,
   },
   {
@@ -69,7 +69,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       ...TRUSTS_HEARTBEATS,
     ],
     world: "raft",
-    seed: 9,
+    seed: 16,
     ticks: 3_000,
   },
   {
