@@ -1,7 +1,11 @@
 // Definitions of Marathon, Metronome and Chronos on a real cluster: what is returned is accepted, and no input is ignored.
+
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { fc } from "../support/seeded.ts";
 import { type Ended, tepui } from "../support/tepui.ts";
@@ -55,6 +59,22 @@ test("a Chronos job is posted back, and runs with the arguments of a request", a
   await eventually(
     "its output",
     async () => (await cli("job", "logs", "Echo_1")).stdout === "-x a  b ;$HOME\n",
+  );
+});
+
+test("a Chronos command that is a URL is downloaded, and runs with Chronos' variables", async () => {
+  const script =
+    "#!/bin/sh\necho $CHRONOS_JOB_NAME $CHRONOS_JOB_OWNER $CHRONOS_JOB_RUN_ATTEMPT $CHRONOS_RESOURCE_MEM\n";
+  const server = createServer((_, response) => response.end(script)).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const command = `http://127.0.0.1:${(server.address() as AddressInfo).port}/report.sh`;
+  const job = { name: "fetched", command, owner: "ops", mem: 64, schedule: "R0//P1D", disk: 0 };
+  expect((await call("POST", "/v1/scheduler/iso8601", job)).status).toBe(204);
+  await call("PUT", "/v1/scheduler/job/fetched");
+  await eventually(
+    "its output",
+    async () => (await cli("job", "logs", "fetched")).stdout === "fetched ops 0 64.0\n",
   );
 });
 

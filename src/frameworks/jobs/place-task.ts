@@ -93,7 +93,28 @@ function variablesOf(request: TaskToPlace, host: string): Readonly<Record<string
     TEPUI_INSTANCES: String(work.instances),
     TEPUI_ATTEMPT: String(attempt),
     ...(scheduledAt === undefined ? {} : { TEPUI_SCHEDULED_AT: new Date(scheduledAt).toISOString() }),
+    ...chronosVariables(request),
   };
+}
+
+/** Every job gets them, since Chronos' API serves every job. Chronos counts attempts from 0. */
+function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>> {
+  const { taskId, jobId, owner = "", attempt, work, scheduledAt, createdAt } = request;
+  return {
+    mesos_task_id: taskId,
+    CHRONOS_JOB_NAME: jobId,
+    CHRONOS_JOB_OWNER: owner,
+    CHRONOS_JOB_RUN_TIME: String(scheduledAt ?? createdAt ?? ""),
+    CHRONOS_JOB_RUN_ATTEMPT: String(attempt - 1),
+    CHRONOS_RESOURCE_CPU: decimalText(work.cpus),
+    CHRONOS_RESOURCE_MEM: decimalText(work.mem),
+    CHRONOS_RESOURCE_DISK: decimalText(work.disk),
+  };
+}
+
+/** As Java prints a double. */
+function decimalText(amount: number): string {
+  return Number.isInteger(amount) ? amount.toFixed(1) : String(amount);
 }
 
 /** As much of an app as tasks are made of. */

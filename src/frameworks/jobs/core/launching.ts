@@ -65,7 +65,7 @@ function launchNext(
 ): number | undefined {
   const [index = hand.tasks.size] = hand.ready;
   const before = hand.tasks.get(index);
-  const request = requestOf(hand.run, index, (before?.attempt ?? 0) + 1);
+  const request = requestOf(turn, hand.run, index, (before?.attempt ?? 0) + 1);
   const role = roleOf(hand.run.work);
   for (let tried = 0; tried < open.length; tried++) {
     const at = (first + tried) % open.length;
@@ -83,11 +83,12 @@ function launchNext(
   return undefined;
 }
 
-function requestOf(run: Run, index: number, attempt: number): TaskToPlace {
-  const { id: runId, jobId, work, cause } = run;
+function requestOf({ state }: Turn, run: Run, index: number, attempt: number): TaskToPlace {
+  const { id: runId, jobId, work, cause, createdAt } = run;
+  const owner = state.jobs.get(jobId)?.definition.labels.owner;
   const taskId = taskIdOf(run, index, attempt);
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
-  return { taskId, jobId, runId, index, attempt, work, ...scheduled };
+  return { taskId, jobId, runId, index, attempt, work, createdAt, owner, ...scheduled };
 }
 
 function launched(

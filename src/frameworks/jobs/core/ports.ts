@@ -44,6 +44,10 @@ export interface TaskToPlace {
   readonly work: Work;
   /** The time of its schedule, for a run that has one. */
   readonly scheduledAt?: number;
+  /** When the run was created. */
+  readonly createdAt?: number;
+  /** The job's label `owner`. */
+  readonly owner?: string | undefined;
 }
 
 export type TaskPlacement =

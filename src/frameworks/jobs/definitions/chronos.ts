@@ -100,7 +100,7 @@ function definitionOf(job: ChronosJob): JobDefinition {
     },
     dependencies: parents.map((id) => ({ id })),
     schedules: parents.length === 0 ? [scheduleOf(job)] : [],
-    run: workOf(job),
+    run: workOf(withFetchedCommand(job)),
   };
 }
 
@@ -121,6 +121,14 @@ function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent 
 
 function secondsOf(period: string): number {
   return Math.max(1, Math.round(periodMs(period) / 1_000));
+}
+
+/** Chronos downloads a command that is a URL, and runs that file. */
+function withFetchedCommand(job: ChronosJob): ChronosJob {
+  const name = /^(?:https?|ftps?):\/\/\S+\/([^\s/?#'"]+)$/.exec(job.command)?.[1];
+  if (name === undefined) return job;
+  const file = { uri: job.command, executable: true, extract: false, cache: false, output_file: "" };
+  return { ...job, command: `'./${name}'`, shell: true, fetch: [...job.fetch, file] };
 }
 
 function workOf(job: ChronosJob): Work {
