@@ -1,0 +1,30 @@
+// A rollback may skip versions, and is authorized against the version that it restores.
+import { expect, test } from "vitest";
+import { RestrictedServices } from "../../../../../src/frameworks/services/api/restricted.ts";
+import type { Rights } from "../../../../../src/frameworks/services/api/rights.ts";
+import { refusal } from "../../../../../src/frameworks/services/definitions/refusal.ts";
+import { app } from "../placement-samples.ts";
+import { World } from "./world.ts";
+
+const denied = refusal(403, "may not run as root");
+const notAsRoot: Pick<Rights, "mayChange" | "askAbout" | "refusalToLaunch"> = {
+  mayChange: () => true,
+  askAbout: () => Promise.resolve(),
+  refusalToLaunch: ({ users }) => ([...users].includes("root") ? denied : undefined),
+};
+
+test("a user who may not run as root cannot roll back to a healthy version that does", async () => {
+  const world = new World();
+  await world.change({ "/web": app({ id: "/web", user: "root" }) });
+  await world.clock.advance(5_000);
+  world.cluster.behave = () => ["TASK_FAILED"];
+  for (const cmd of ["broken 1", "broken 2"]) {
+    await world.change({ "/web": app({ id: "/web", user: "web", cmd }) }, { force: true });
+  }
+  const [id = ""] = world.services.state().deployments.keys();
+  const services = new RestrictedServices(world.services, notAsRoot as Rights);
+  expect(await world.answered(services.cancelDeployment(id, { force: false }))).toEqual({
+    ok: false,
+    error: denied,
+  });
+});
