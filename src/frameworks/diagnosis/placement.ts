@@ -119,7 +119,8 @@ function fitting(
 function isUsable(resource: Resource, needs: Requirements, part: "total" | "free"): boolean {
   if ((resource.disk?.persistence ?? resource.shared ?? resource.revocable) !== undefined) return false;
   const owner = ownerOf(resource)?.instanceId;
-  if (owner !== undefined && part === "free") return owner === needs.resident?.instanceId;
+  // A reservation for another instance is in use, but still part of the agent's capacity.
+  if (owner !== undefined) return part === "total" || owner === needs.resident?.instanceId;
   const role = roleOf(resource);
   const accepted = needs.acceptedRoles.length === 0 ? [UNRESERVED, needs.role] : needs.acceptedRoles;
   return accepted.includes(role) && (role === UNRESERVED || `${needs.role}/`.startsWith(`${role}/`));

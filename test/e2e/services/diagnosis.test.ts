@@ -55,6 +55,12 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     "quota",
     /role small uses 0.2 of its limit of 0.3 CPUs/,
   ],
+  [
+    "secret",
+    { env: { A: { secret: "a" } }, secrets: { a: { source: "absent" } }, ...SLOW },
+    "launch failed",
+    /absent/,
+  ],
   ["rack", { constraints: [["rack", "IS", "r9"]] }, "constraint", /no agent satisfies rack IS r9/],
   [
     "port",

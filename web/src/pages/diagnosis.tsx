@@ -1,6 +1,6 @@
 // Why a service or a job is not running. The masters supply the text; the stderr of a crashed task comes from its agent.
 import { useEffect, useState } from "react";
-import { pass, reasonOf } from "../actions/pass.ts";
+import { call, pass, reasonOf } from "../actions/pass.ts";
 import { useView } from "../api.ts";
 import { usePlace } from "../place.ts";
 import { whereabouts } from "../task/where.ts";
@@ -64,13 +64,13 @@ async function stderrOf(frameworkId: string, task: FailedTask): Promise<string> 
   const query = new URLSearchParams({ framework_id: frameworkId, task_id: task.id });
   const { tasks } = await pass<{ tasks: Parameters<typeof whereabouts>[1][] }>(`leader/tasks?${query}`);
   const { agentId, sandbox } = whereabouts({ frameworkId, ...task }, tasks[0]);
-  const read = (offset: number) => {
-    const range = new URLSearchParams({ path: `${sandbox}/stderr`, offset: `${offset}` });
-    return pass<{ offset: number; data: string }>(
-      `agents/${agentId}/files/read?${range}&length=${STDERR_BYTES_MAX}`,
-    );
+  const read = async (offset: number, length: number) => {
+    const request = { path: `${sandbox}/stderr`, offset, length };
+    type Response = { read_file: { size: number; data?: string } };
+    return (await call<Response>(`agents/${agentId}`, "READ_FILE", request)).read_file;
   };
-  const { offset: size } = await read(-1);
-  const { data } = await read(Math.max(0, size - STDERR_BYTES_MAX));
+  const { size } = await read(0, 0);
+  const { data: base64 = "" } = await read(Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
+  const data = new TextDecoder().decode(Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)));
   return data.trimEnd().split("\n").slice(-STDERR_LINES_MAX).join("\n");
 }
