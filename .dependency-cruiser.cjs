@@ -6,7 +6,7 @@ const arrows = {
   raft: [],
   allocator: [],
   contract: ["access"],
-  state: ["allocator"],
+  state: ["access", "allocator"],
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
   history: ["log", "raft", "state", "allocator", "debugger", "frameworks"],

@@ -104,7 +104,10 @@ export interface Subject {
   readonly role?: string;
   /** Whose it is: of a framework, a reservation or a volume. */
   readonly principal?: string;
+  /** Of an endpoint, or of the service or job that the object is or belongs to. */
   readonly path?: string;
+  /** Set on the frameworks and stores of the services and the jobs, and on their tasks: ACL rules by path apply to them. */
+  readonly workloads?: "services" | "jobs";
 }
 
 /** By which ACLs tell objects apart; null for all, which is also how those are asked for that ACLs have no names for. */

@@ -1,4 +1,5 @@
 // Who calls, once that is known.
+import type { ServiceRules } from "./service-rules.ts";
 
 /** For those who want no ACL file: what each may do stands in caller-roles.ts. */
 export const CALLER_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
@@ -15,6 +16,8 @@ export interface Caller {
   readonly tokenId?: string;
   /** Its token is a ticket for this agent, or for all (`*`): masters say whose it is, and do nothing for it. */
   readonly onlyAt?: string;
+  /** On an agent: the masters' rules by path for this principal. They follow the agent's own. */
+  readonly serviceRules?: ServiceRules;
   /** It is an executor, or something in its container, by the token that the agent gave it. */
   readonly executor?: ExecutorClaims;
 }

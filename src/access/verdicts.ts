@@ -4,7 +4,7 @@ import { type Acls, type Entity, entityText, type Rule } from "./acls.ts";
 import { ACTIONS, type Action, actionsOf, nameIn, type Permission, type Subject } from "./actions.ts";
 import { roleAllows } from "./caller-roles.ts";
 import type { Caller } from "./callers.ts";
-import { covers, type ServiceRule } from "./service-rules.ts";
+import { covers, ruleFor, type ServiceRule, type ServiceRules, viewRuleFor } from "./service-rules.ts";
 
 export interface Verdict {
   readonly isAllowed: boolean;
@@ -51,6 +51,58 @@ function rulesAboutServices(
   );
 }
 
+export function serviceRulesOf(acls: Acls | null, caller: Caller | null): ServiceRules {
+  const { view = [], change = [] } = caller?.serviceRules ?? {};
+  return {
+    view: [...rulesAboutServices(acls, caller, "view_services"), ...view],
+    change: [...rulesAboutServices(acls, caller, "change_services"), ...change],
+  };
+}
+
+/** For lists. The services' frameworks are also listed for a user with a rule for some paths, around that user's tasks. */
+export function isVisible(
+  acls: Acls | null,
+  caller: Caller | null,
+  permission: Permission,
+  subject: Subject,
+): boolean {
+  if (verdictOn(acls, caller, permission, subject).isAllowed) return true;
+  if (permission !== "view_frameworks" || subject.workloads === undefined) return false;
+  const { view, change } = serviceRulesOf(acls, caller);
+  return [...view, ...change].some(({ isAllowed }) => isAllowed);
+}
+
+const TASK_VIEWS: ReadonlySet<Action> = new Set(["view_tasks", "view_executors", "view_containers"]);
+
+/**
+ * What rules by path say about an action on a service, its tasks or the services' stores. A path that may not be viewed is
+ * closed to every action; one that may be viewed shows its tasks; one that may be changed also shows their files.
+ */
+function pathRuleOn(
+  acls: Acls | null,
+  caller: Caller | null,
+  action: Action,
+  { workloads, path, principal }: Subject,
+): ServiceRule | undefined {
+  if (action === "view_services")
+    return path === undefined ? undefined : viewRuleFor(serviceRulesOf(acls, caller), path);
+  if (workloads === undefined || (caller !== null && principal === caller.name)) return undefined;
+  const rules = serviceRulesOf(acls, caller);
+  // These stores hold the definitions of all paths.
+  if (action === "use_stores") return firstDenial(rules.view) ?? firstDenial(rules.change);
+  if (path === undefined) return undefined;
+  const view = viewRuleFor(rules, path);
+  if (view?.isAllowed === false || TASK_VIEWS.has(action)) return view;
+  const change = ruleFor(rules.change, path);
+  return action === "access_sandboxes" && change?.isAllowed === true ? change : undefined;
+}
+
+/** The first denying rule that no allowing rule for all paths comes before. */
+function firstDenial(rules: readonly ServiceRule[]): ServiceRule | undefined {
+  const rule = rules.find(({ isAllowed, paths }) => !isAllowed || paths === undefined);
+  return rule?.isAllowed === false ? rule : undefined;
+}
+
 function verdictOnAction(
   acls: Acls | null,
   caller: Caller | null,
@@ -64,6 +116,9 @@ function verdictOnAction(
     ({ principals, objects }) => matches(principals, name) && matches(objects, object),
   );
   const rule = rules[at];
+  const byPath = pathRuleOn(acls, caller, action, subject);
+  if (byPath !== undefined && (rule === undefined || !byPath.isAllowed))
+    return { isAllowed: byPath.isAllowed, reason: byPath.reason ?? "a rule by path in the ACLs" };
   if (rule !== undefined) {
     const isAllowed = allows(rule.principals, name) && allows(rule.objects, object);
     return { isAllowed, reason: ruleText(action, rule, at) };
@@ -82,6 +137,8 @@ export function mayDoToAll(acls: Acls | null, caller: Caller | null, permission:
   if (caller?.executor !== undefined) return false;
   const name = caller?.name ?? null;
   return actionsOf(permission).every((action) => {
+    const isByPath = TASK_VIEWS.has(action) || action === "use_stores";
+    if (isByPath && firstDenial(serviceRulesOf(acls, caller).view) !== undefined) return false;
     for (const { principals, objects } of acls?.rules.get(action) ?? []) {
       if (!matches(principals, name)) continue;
       if (!allows(principals, name) || objects.type === "NONE") return false;

@@ -1,6 +1,7 @@
 // Leaves out of an answer what its reader may not see: of the messages of masters and agents as well as of the JSON of older
 // paths, which call their lists the same.
 import type { Permission, Subject } from "./actions.ts";
+import { executorSubject, pathInId, taskSubject } from "./workloads.ts";
 
 /** The lists that are looked through, by the names of their fields. */
 const LISTS: ReadonlyMap<string, Permission> = new Map<string, Permission>([
@@ -49,7 +50,9 @@ export function visibleTo(viewer: Viewer, answer: unknown, name = ""): unknown {
 /** @param around whose the thing is in which this one stands */
 function visible(viewer: Viewer, value: unknown, name: string, around: Subject): unknown {
   if (Array.isArray(value) && RESOURCES.has(name))
-    return value.filter((item) => rolesOf(item).every((role) => viewer.sees("view_roles", { role })));
+    return value
+      .filter((item) => rolesOf(item).every((role) => viewer.sees("view_roles", { role })))
+      .map((item) => visible(viewer, item, "", around));
   if (Array.isArray(value)) {
     return value.flatMap((item: unknown) => {
       if (!isFields(item)) return [visible(viewer, item, "", around)];
@@ -59,6 +62,7 @@ function visible(viewer: Viewer, value: unknown, name: string, around: Subject):
     });
   }
   if (!isFields(value)) return value;
+  if (isReservedForHidden(viewer, value)) return withoutInstance(value);
   const isShown = (field: string): boolean =>
     BY_ROLE.has(name)
       ? viewer.sees("view_roles", { role: field })
@@ -95,11 +99,30 @@ function subjectOf(
   const owner = (id === undefined ? undefined : viewer.framework(id)) ?? around;
   const user = textIn(info, "user");
   const principal = textIn(info, "principal");
-  return {
+  const subject = {
     ...owner,
     ...(user === undefined ? {} : { user }),
     ...(principal === undefined ? {} : { principal }),
   };
+  if (permission === "view_tasks")
+    return taskSubject(subject, idIn(item, "task_id") ?? idIn(item, "id") ?? "");
+  if (permission !== "view_executors" && permission !== "view_containers") return subject;
+  return executorSubject(subject, idIn(info, "executor_id") ?? idIn(info, "id") ?? "");
+}
+
+/** A service's reservations and persistent volumes carry the id of their instance. */
+function isReservedForHidden(viewer: Viewer, { reservations, reservation }: Fields): boolean {
+  if (reservations === undefined && reservation === undefined) return false;
+  const [, id = ""] =
+    /"marathon_task_id","value":"([^"]+)"/.exec(JSON.stringify([reservations, reservation])) ?? [];
+  const path = pathInId("services", id);
+  return path !== undefined && !viewer.sees("view_tasks", { workloads: "services", path });
+}
+
+function withoutInstance({ disk: _disk, reservation: _reservation, ...resource }: Fields): Fields {
+  const { reservations } = resource;
+  if (!Array.isArray(reservations)) return resource;
+  return { ...resource, reservations: reservations.map(({ labels: _labels, ...rest }: Fields) => rest) };
 }
 
 /** To whom a resource is reserved and allocated, in all forms that there are; none for what is free. */

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Acls } from "../access/acls.ts";
 import { type Admission, admit, type Denial, denialOf } from "../access/gate.ts";
 import type { Register } from "../access/identify.ts";
-import { mayDoToAll, verdictOn } from "../access/verdicts.ts";
+import { isVisible, mayDoToAll, verdictOn } from "../access/verdicts.ts";
 import type { PathName } from "../contract/master-calls.ts";
 import { ASKING_AGENT, shownBy } from "../contract/shown-proof.ts";
 import { err, ok } from "../kernel/result.ts";
@@ -43,7 +43,7 @@ export function accessGate({ register, acls, asks }: AccessRules): Gate {
       const denial = denialOf(acls(), caller, needs);
       return denial === null ? null : text(denial.status, denial.text);
     },
-    sees: (caller, { permission, subject }) => verdictOn(acls(), caller, permission, subject).isAllowed,
+    sees: (caller, { permission, subject }) => isVisible(acls(), caller, permission, subject),
     seesAll(caller, permission) {
       const rules = acls();
       const isUnlimited = rules === null && caller?.role === undefined;

@@ -95,10 +95,19 @@ async function addressFromMasters(masters: readonly string[]): Promise<string> {
     const urls = frameworks.filter(({ name }) => name === FRAMEWORK).sort((a, b) => +b.active - +a.active);
     const url = urls[0]?.webui_url ?? "";
     if (URL.canParse(url)) return new URL(url).host;
-    if (!(await isNew(patience)))
+    if (!(await isNew(patience))) {
+      await refuseIfHidden(patience);
       throw new Error("no services run in this cluster; start them with tepui services");
+    }
     await sleep(POLL_MS);
   }
+}
+
+/** The list of frameworks omits the services for a user who may view none. Their own refusal names the rule. @throws Denied */
+async function refuseIfHidden(patience: Parameters<typeof leaderJson>[1]): Promise<void> {
+  await leaderJson("/tepui/v1/pass/services/v2/deployments", patience).catch((error: unknown) => {
+    if (error instanceof Denied) throw new Denied(messageIn(error.message));
+  });
 }
 
 /** Its services may be about to begin. */

@@ -61,8 +61,8 @@ export const MASTER_CALLS: Readonly<Record<Named<MasterCallType>, CallForm>> = {
   LIST_FILES: question("access_mesos_logs"),
   READ_FILE: question("access_mesos_logs"),
   GET_STATE: list(...WHOLE_STATE),
-  GET_AGENTS: list("view_roles"),
-  GET_FRAMEWORKS: list("view_frameworks", "view_roles"),
+  GET_AGENTS: list("view_roles", "view_tasks"),
+  GET_FRAMEWORKS: list(...WHOLE_STATE),
   GET_EXECUTORS: list("view_frameworks", "view_executors"),
   GET_TASKS: list("view_frameworks", "view_tasks"),
   GET_ROLES: list("view_roles"),
@@ -86,7 +86,7 @@ export const MASTER_CALLS: Readonly<Record<Named<MasterCallType>, CallForm>> = {
   REMOVE_QUOTA: order("update_quotas"),
   UPDATE_QUOTA: order("update_quotas"),
   TEARDOWN: order("teardown_frameworks"),
-  GET_OPERATIONS: list("view_roles"),
+  GET_OPERATIONS: list("view_roles", "view_tasks"),
   DRAIN_AGENT: order("drain_agents"),
   DEACTIVATE_AGENT: order("deactivate_agents"),
   REACTIVATE_AGENT: order("reactivate_agents"),
@@ -162,11 +162,11 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/committed": { by: "leader", isOpen: true, needs: [] },
   "GET /tepui/v1/members": { by: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/members": { by: "leader", needs: ["change_members"] },
-  "ANY /tepui/v1/why": { by: "leader", needs: WHOLE_STATE, isOfAll: true },
+  "ANY /tepui/v1/why": { by: "leader", needs: ["view_roles"], isOfAll: true },
   /** The pages, which ask for what they show as whoever looks at them. */
   "GET /ui": { by: "each", isOpen: true, needs: [] },
   /** Everything below it: the cluster at any moment of its log. */
-  "GET /tepui/v1/history": { by: "each", needs: WHOLE_STATE, isOfAll: true },
+  "GET /tepui/v1/history": { by: "each", needs: ["view_roles"], isOfAll: true },
   /** Everything below it is passed on for the pages, and needs there what it needs: see src/api/passing. */
   "GET /tepui/v1/pass": { by: "each", needs: [] },
   "POST /tepui/v1/pass": { by: "each", needs: [] },

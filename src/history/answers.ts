@@ -5,9 +5,11 @@ import { reportLines } from "../frameworks/diagnosis/text.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
+import { type Reader, ReadFilter } from "../state/read-filter.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
 import type { Historian, Moment, Sight } from "./historian.ts";
 import { EVENTS_ANSWERED_MAX, MARKS_ANSWERED_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
+import type { Mark } from "./marks.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
 import { diagnosesOf } from "./views/diagnoses.ts";
 import { find } from "./views/find.ts";
@@ -29,6 +31,24 @@ export interface Question {
   /** `tasks`, or `tasks/FRAMEWORK/TASK`. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
+  /** Absent if nothing is hidden from the user who asks. */
+  readonly reader?: Reader;
+}
+
+/** What the responses read of the log. */
+type Past = Pick<Historian, "look" | "span" | "marks" | "newestMarks" | "events" | "part">;
+
+function filtered(historian: Historian, filter: ReadFilter): Past {
+  const seen = (all: readonly Mark[]): readonly Mark[] => all.filter((mark) => filter.seesMark(mark));
+  return {
+    look: (at, look) => historian.look(at, (sight) => look({ ...sight, state: filter.state(sight.state) })),
+    span: () => historian.span(),
+    marks: async (from, to, count) => seen(await historian.marks(from, to, count)),
+    newestMarks: async (to, count) => seen(await historian.newestMarks(to, count)),
+    events: (query) =>
+      historian.events({ ...query, isSeen: (event) => filter.seesEvent(event, historian.now().state) }),
+    part: (from, eventsMax) => historian.part(from, eventsMax),
+  };
 }
 
 export interface Answer {
@@ -78,7 +98,13 @@ const DETAILS: Readonly<
 };
 const MOMENTS = "an entry's index, or a time such as 2026-12-21T03:12:00Z";
 
-export async function answer(historian: Historian, { path, query }: Question, words: Words): Promise<Answer> {
+export async function answer(
+  whole: Historian,
+  { path, query, reader }: Question,
+  words: Words,
+): Promise<Answer> {
+  const filter = reader === undefined ? null : new ReadFilter(reader);
+  const historian = filter === null ? whole : filtered(whole, filter);
   const at = momentOf(query.at, words.readTime);
   if (at === null) return { status: 400, value: `"at" is ${MOMENTS}` };
   const parts = partsOf(path);
@@ -88,6 +114,8 @@ export async function answer(historian: Historian, { path, query }: Question, wo
   if (view === "marks") return { status: 200, value: await marks(historian, query, words) };
   if (view === "events") return await events(historian, query, words);
   if (view === "why") return await whyAt(historian, at, query, words);
+  if (view === "whatif" && filter?.seesAllWork === false)
+    return { status: 403, value: "whatif replays the whole cluster, and you may not view all of its tasks" };
   if (view === "whatif") return await whatifSince(historian, query, words);
   if (view === "tasks" && ids.length === 2)
     return await seen(historian, at, ({ state }) => taskDetail(state, ids[0] ?? "", ids[1] ?? ""));
@@ -112,11 +140,7 @@ function partsOf(path: string): readonly string[] | null {
   }
 }
 
-async function seen(
-  historian: Historian,
-  at: Moment,
-  show: (sight: Sight) => object | null,
-): Promise<Answer> {
+async function seen(historian: Past, at: Moment, show: (sight: Sight) => object | null): Promise<Answer> {
   const found = await historian.look(at, (sight) => {
     const shown = show(sight);
     return shown === null ? "none" : { ...momentOfSight(sight), ...shown };
@@ -158,7 +182,7 @@ function countOf(text: string | undefined, otherwise: number): number {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : otherwise;
 }
 
-function span(historian: Historian): object {
+function span(historian: Past): object {
   const { first, last } = historian.span();
   return {
     first: { index: first.first, time: first.wallMin },
@@ -167,7 +191,7 @@ function span(historian: Historian): object {
 }
 
 async function marks(
-  historian: Historian,
+  historian: Past,
   { from, to, limit, newest }: Question["query"],
   { readTime }: Words,
 ): Promise<object> {
@@ -195,7 +219,7 @@ const IDLE_OFFERS: ReadonlySet<Event["kind"]> = new Set([
 ] as const);
 const NONE: typeof IDLE_OFFERS = new Set();
 
-async function events(historian: Historian, query: Question["query"], { readTime }: Words): Promise<Answer> {
+async function events(historian: Past, query: Question["query"], { readTime }: Words): Promise<Answer> {
   const [from, to] = [momentOf(query.from, readTime), momentOf(query.to, readTime)];
   if (from === null || to === null) return { status: 400, value: `"from" and "to" are ${MOMENTS}` };
   const start: Moment = from.kind === "now" ? { kind: "index", index: 0 } : from;
@@ -210,7 +234,7 @@ async function events(historian: Historian, query: Question["query"], { readTime
 const BRIEF_SUBJECTS_MAX = 5;
 
 async function whyAt(
-  historian: Historian,
+  historian: Past,
   at: Moment,
   { subject = "", needs, brief }: Question["query"],
   words: Words,
@@ -279,7 +303,7 @@ function briefsOn(
 const WHATIF_MS = 3_600_000;
 
 async function whatifSince(
-  historian: Historian,
+  historian: Past,
   { from, weights, quotas }: Question["query"],
   { readTime, rest }: Words,
 ): Promise<Answer> {
@@ -295,7 +319,7 @@ async function whatifSince(
 }
 
 /** Or as far back as the log goes. */
-function hourAgo(historian: Historian): Moment {
+function hourAgo(historian: Past): Moment {
   const { first, last } = historian.span();
   const ms = last.state.wall - WHATIF_MS;
   return ms > first.wallMin ? { kind: "wall", ms } : { kind: "index", index: first.first };

@@ -63,6 +63,8 @@ interface EventQuery {
   /** These are left out. */
   readonly without: ReadonlySet<Event["kind"]>;
   readonly limit: number;
+  /** Authorization; every event passes if it is left out. */
+  readonly isSeen?: (event: Event) => boolean;
 }
 
 export class Historian {
@@ -239,7 +241,11 @@ function grown({ anchor, entries }: Stretch): Stretch {
   return { anchor, entries: [...entries] };
 }
 
-function gather({ entries }: Stretch, { from, to, ids, without, limit }: Wanted, found: ToldEvent[]): void {
+function gather(
+  { entries }: Stretch,
+  { from, to, ids, without, limit, isSeen }: Wanted,
+  found: ToldEvent[],
+): void {
   for (const entry of [...entries].reverse()) {
     if (found.length >= limit) return;
     const content = contentOf(entry);
@@ -248,6 +254,7 @@ function gather({ entries }: Stretch, { from, to, ids, without, limit }: Wanted,
     if (isBefore(entry.index, wall, from) || isAfter(entry.index, wall, to)) continue;
     for (const event of [...content.events].reverse()) {
       if (without.has(event.kind) || (ids !== null && !namesOne(event, ids))) continue;
+      if (isSeen?.(event) === false) continue;
       const shown = shownEvent(event, content);
       found.push({ index: entry.index, wall, kind: event.kind, text: describeEvent(shown) });
     }

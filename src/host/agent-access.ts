@@ -167,6 +167,7 @@ function callerByMaster(
 
 /** What a master says at WHO_PATH. */
 function callerIn(text: string): Caller | null {
-  const { name, role } = JSON.parse(text) as { readonly name?: unknown; readonly role?: unknown };
-  return typeof name === "string" ? callerWith(name, role) : null;
+  const { name, role, serviceRules } = JSON.parse(text) as Partial<Caller>;
+  const caller = typeof name === "string" ? callerWith(name, role) : null;
+  return caller === null || serviceRules === undefined ? caller : { ...caller, serviceRules };
 }

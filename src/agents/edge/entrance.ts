@@ -5,8 +5,9 @@ import type { Acls } from "../../access/acls.ts";
 import type { Subject } from "../../access/actions.ts";
 import type { Caller } from "../../access/callers.ts";
 import { type Admission, denialOf, type Need, type Shown } from "../../access/gate.ts";
-import { mayDoToAll, verdictOn } from "../../access/verdicts.ts";
+import { isVisible, mayDoToAll } from "../../access/verdicts.ts";
 import { visibleTo } from "../../access/visible.ts";
+import { executorSubject, workloadsOf } from "../../access/workloads.ts";
 import type { Refusal } from "../../contract/http-replies.ts";
 import { shownBy } from "../../contract/shown-proof.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -51,7 +52,7 @@ export class Visitor {
     if (permissions.every((permission) => mayDoToAll(acls, this.caller, permission))) return answer;
     const viewer = {
       sees: (permission: Need["permission"], subject: Subject) =>
-        verdictOn(acls, this.caller, permission, subject).isAllowed,
+        isVisible(acls, this.caller, permission, subject),
       framework: (id: string) => frameworkSubject(facts, id),
     };
     return visibleTo(viewer, answer, name) as Answer;
@@ -81,15 +82,15 @@ export function frameworkSubject({ frameworks, history }: AgentFacts, id: string
   const info = frameworks.get(id) ?? history.frameworks().find((past) => past.info.id?.value === id)?.info;
   if (info === undefined) return undefined;
   const { user, principal } = info;
-  return { user, ...(principal === undefined ? {} : { principal }) };
+  return { user, ...(principal === undefined ? {} : { principal }), ...workloadsOf(info.name) };
 }
 
 /** Whose the files below a place are: of a framework's container, or of one that an operator has launched. */
 export function sandboxSubject(facts: AgentFacts, place: string): Subject {
-  const [, frameworkId = "", containerId] =
-    /\/frameworks\/([^/]+)(?:\/executors\/[^/]+\/runs\/([^/]+))?/.exec(place) ?? [];
+  const [, frameworkId = "", executorId = "", containerId] =
+    /\/frameworks\/([^/]+)(?:\/executors\/([^/]+)(?:\/runs\/([^/]+))?)?/.exec(place) ?? [];
   return {
-    ...frameworkSubject(facts, frameworkId),
+    ...executorSubject(frameworkSubject(facts, frameworkId) ?? {}, executorId),
     ...(containerId === undefined ? {} : { id: containerId }),
   };
 }

@@ -1,6 +1,7 @@
 // What an operator's call touches on the agent, for the permissions that its row names.
 import { actionsOf, type Permission, type Subject } from "../../access/actions.ts";
 import type { Need } from "../../access/gate.ts";
+import { executorSubject } from "../../access/workloads.ts";
 import type { AgentCall, ContainerID } from "../../contract/types.ts";
 import type { AgentFacts } from "../views/facts.ts";
 import { isStandalone } from "../views/facts.ts";
@@ -86,11 +87,15 @@ function subjectOf(
   if (container === undefined) return { subject: { id: outermost }, isAlone: id.parent === undefined };
   const { containerId, frameworkId, spec } = container;
   const subject = {
-    ...frameworkSubject(facts, frameworkId),
+    ...executorSubject(frameworkSubject(facts, frameworkId) ?? {}, executorIdIn(container.sandbox)),
     ...(spec.user === undefined ? {} : { user: spec.user }),
     id: containerId,
   };
   return { subject, isAlone: isStandalone(container) };
+}
+
+function executorIdIn(sandbox: string): string {
+  return /\/executors\/([^/]+)/.exec(sandbox)?.[1] ?? "";
 }
 
 function outermostOf({ value, parent }: ContainerID): string {

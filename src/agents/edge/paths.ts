@@ -10,6 +10,7 @@ import type { Json } from "../views/amounts.ts";
 import { type ShownContainer, shownContainers } from "../views/containers.ts";
 import { legacyState } from "../views/state.ts";
 import { type AgentApi, OWN_LOG } from "./api.ts";
+import { sandboxSubject } from "./entrance.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 
 type PathHandler = (
@@ -101,7 +102,7 @@ function usageJson(container: ShownContainer): Json {
 }
 
 /** Virtual and real paths of the sandboxes that are known, and of the own log, with the real ones. */
-function attachedFiles({ agent, logFile }: AgentApi): Readonly<Record<string, string>> {
+function attachedFiles({ agent, logFile, visitor }: AgentApi): Readonly<Record<string, string>> {
   const { containers: live, history, frameworks, settings } = agent.facts;
   const past = [
     ...[...frameworks.keys()].flatMap((id) => history.executorsOf(id)),
@@ -110,6 +111,8 @@ function attachedFiles({ agent, logFile }: AgentApi): Readonly<Record<string, st
   const paths: Record<string, string> = logFile === undefined ? {} : { [OWN_LOG]: logFile };
   for (const { sandbox } of [...past, ...live.values()]) {
     const folder = settings.absoluteSandbox(sandbox);
+    if (visitor?.refusal([{ permission: "view_tasks", subject: sandboxSubject(agent.facts, folder) }]))
+      continue;
     const latest = sandbox.replace(/[^/]+$/, "latest");
     paths[latest.replace(/^slaves\/[^/]+/, "")] = folder;
     paths[settings.absoluteSandbox(latest)] = folder;

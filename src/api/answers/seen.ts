@@ -2,7 +2,7 @@
 // is hidden: few need that, and the others share what there is.
 import type { Acls } from "../../access/acls.ts";
 import type { Subject } from "../../access/actions.ts";
-import { verdictOn } from "../../access/verdicts.ts";
+import { isVisible } from "../../access/verdicts.ts";
 import { type Viewer, visibleTo } from "../../access/visible.ts";
 import type { Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -31,7 +31,7 @@ const MESSAGES: Readonly<Record<ListName, MessageDescriptor>> = {
 
 export function viewerWith({ caller, acls }: Eyes, state: ClusterState): Viewer {
   return {
-    sees: (permission, subject) => verdictOn(acls, caller, permission, subject).isAllowed,
+    sees: (permission, subject) => isVisible(acls, caller, permission, subject),
     framework: (id) => subjectOfFramework(state, id),
   };
 }

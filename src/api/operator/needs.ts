@@ -1,5 +1,6 @@
 // What an operator's call touches, object by object, for the permissions that its row names. A call that is not here needs
 // them for whatever there is.
+import { workloadsOf } from "../../access/workloads.ts";
 import type { Named } from "../../contract/master-calls.ts";
 import type { Need, Permission, Subject } from "../../contract/permissions.ts";
 import type { MachineID, MasterCall, MasterCallType, Resource } from "../../contract/types.ts";
@@ -51,7 +52,12 @@ export const CALL_NEEDS: { readonly [Type in Named<MasterCallType>]?: NeedsOf } 
 };
 
 export function frameworkSubject({ id, spec }: Framework): Subject {
-  return { id, user: spec.user, ...(spec.principal === null ? {} : { principal: spec.principal }) };
+  return {
+    id,
+    user: spec.user,
+    ...(spec.principal === null ? {} : { principal: spec.principal }),
+    ...workloadsOf(spec.name),
+  };
 }
 
 /** A call that names nothing is asked about as a whole: it is refused for what is wrong with it only to who may make it. */

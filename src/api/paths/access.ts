@@ -5,10 +5,12 @@ import type { Subject } from "../../access/actions.ts";
 import { CALLER_ROLES, type Caller, callerWith, isCallerRole } from "../../access/callers.ts";
 import { EXAMPLES, type Question, questionIn } from "../../access/questions.ts";
 import { newToken } from "../../access/tokens.ts";
+import { serviceRulesOf } from "../../access/verdicts.ts";
 import { isTaskCalled } from "../../contract/task-name.ts";
 import { DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 import { CERTIFICATES_SINCE } from "../../state/migrations/index.ts";
 import type { AccessToken, ClusterState } from "../../state/model.ts";
+import { visibleState } from "../../state/read-filter.ts";
 import { findSubjects } from "../../state/why.ts";
 import { subjectOfFramework } from "../answers/seen.ts";
 import type { ApiBasics } from "../basics.ts";
@@ -18,8 +20,11 @@ import { ID_CHARACTERS_MAX, LOGIN_MS, TICKET_MS, TOKEN_SECONDS_MAX } from "../li
 import { fieldsIn, isText } from "./json-body.ts";
 import type { PathRequest } from "./request.ts";
 
-export function whoAmI(_context: ApiContext, { caller }: PathRequest): Reply {
-  return json({ name: caller?.name ?? null, role: caller?.role ?? null });
+export function whoAmI({ gate }: ApiContext, { caller }: PathRequest): Reply {
+  const serviceRules = serviceRulesOf(gate.acls(), caller);
+  // Agents apply them to the tasks of services and jobs.
+  const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
+  return json({ name: caller?.name ?? null, role: caller?.role ?? null, ...rules });
 }
 
 export function signInPlace({ signIn }: ApiContext): Reply {
@@ -47,7 +52,7 @@ export async function canI(
   const isOwned = question.named === "task" || question.named === "framework";
   const isSeen = as === undefined && context.gate.sees(caller, { permission: "view_frameworks", subject });
   const isHidden = isOwned && !isSeen;
-  const shown = isHidden ? {} : subject;
+  const { workloads: _workloads, ...shown } = isHidden ? ({} as Subject) : subject;
   return await confirmed(context, json({ name, permission, subject: shown, ...verdict }), target);
 }
 
@@ -152,8 +157,9 @@ export async function revokeToken(context: ApiContext, { query, target }: PathRe
   return await replyToOutcome(context, outcome, empty(200), target);
 }
 
-export function orders(context: ApiContext, { target }: PathRequest): Promise<Reply> {
-  return confirmed(context, json({ orders: context.master.state().orders }), target);
+export function orders(context: ApiContext, { target, caller }: PathRequest): Promise<Reply> {
+  const state = visibleState(context.master.state(), context.gate.acls(), caller);
+  return confirmed(context, json({ orders: state.orders }), target);
 }
 
 async function create(

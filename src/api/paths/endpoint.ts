@@ -1,6 +1,7 @@
 // Every path but those where calls are posted: who answers it, by which method, and what it may need; then its handler, or the
 // call that it stands for.
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { workloadsOf } from "../../access/workloads.ts";
 import { MASTER_PATHS, type PathName, type PathRow } from "../../contract/master-calls.ts";
 import type { Caller } from "../../contract/permissions.ts";
 import { readBody } from "../../contract/request-body.ts";
@@ -15,7 +16,7 @@ import { refusalOfText } from "../http/calls.ts";
 import { wantsGzip } from "../http/compressor.ts";
 import { forbidden, methodNotAllowed, type Reply, tooLarge } from "../http/reply.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
-import { ownerIn } from "../store/request.ts";
+import { ownerIn, storeIn } from "../store/request.ts";
 import { CALL_READERS, PATH_HANDLERS } from "./handlers.ts";
 import type { PathRequest } from "./request.ts";
 import { type PathRoute, rowOf } from "./routes.ts";
@@ -72,7 +73,7 @@ export class PathEndpoint {
       return await this.#operator.order({ response, caller, target: request.target }, call);
     }
     const row: PathRow = MASTER_PATHS[name];
-    const refusal = this.#refusal(caller, name, row, request.query);
+    const refusal = this.#refusal(caller, name, row, request);
     if (refusal !== null) return refusal;
     this.#context.watch?.("path", name, response);
     const eyes = eyesUnlessAll(this.#context, caller, row);
@@ -84,16 +85,21 @@ export class PathEndpoint {
     return withStanding(visibleJson(context, caller, row, request.jsonp, reply), reads.standing);
   }
 
-  #refusal(caller: Caller | null, name: PathName, row: PathRow, query: URLSearchParams): Reply | null {
+  #refusal(caller: Caller | null, name: PathName, row: PathRow, { query, rest }: PathRequest): Reply | null {
     const { gate } = this.#context;
     const isOfOwner = row.does === undefined && row.isOfOwner === true;
     const needs = isOfOwner
-      ? needsOf(row, { principal: ownerIn(query, caller) })
+      ? needsOf(row, { principal: ownerIn(query, caller), ...workloadsOf(storeNameIn(rest)) })
       : wholeNeeds(row, name.split(" ")[1]);
     const refusal = gate.refusal(caller, needs);
     if (refusal !== null || row.does !== undefined || row.isOfAll !== true) return refusal;
     return row.needs.every((permission) => gate.seesAll(caller, permission)) ? null : forbidden(NOT_ALL);
   }
+}
+
+function storeNameIn(rest: string): string {
+  const store = storeIn(rest, "");
+  return store.ok ? (store.value?.name ?? "") : "";
 }
 
 const NOT_ALL = "This tells of everything in the cluster, and rules keep some of that from you";

@@ -1,13 +1,19 @@
 // GET /tepui/v1/history/…: the cluster at any moment of its log. A thread of its own answers, at every master.
+import { readerOf } from "../../state/read-filter.ts";
 import { text } from "../http/reply.ts";
 import { AS_OF_HEADER } from "../ui/shared-answers.ts";
 import type { ReadHandler } from "./request.ts";
 
-export const historyReply: ReadHandler = async (context, { rest, query }, { request, response }) => {
+export const historyReply: ReadHandler = async (context, { rest, query, caller }, { request, response }) => {
   const { history } = context;
   if (history === null) return text(501, "This master reads no history");
   if (rest === "/live") return history.pages.add(response);
-  const question = { path: rest.replace(/^\/+|\/+$/g, ""), query: Object.fromEntries(query) };
+  const reader = readerOf(context.gate.acls(), caller);
+  const question = {
+    path: rest.replace(/^\/+|\/+$/g, ""),
+    query: Object.fromEntries(query),
+    ...(reader === undefined ? {} : { reader }),
+  };
   const gone = new AbortController();
   response.once("close", () => response.writableEnded || gone.abort());
   return await history.answers.to(question, request.headers[AS_OF_HEADER]?.toString(), gone.signal);

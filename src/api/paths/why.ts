@@ -4,6 +4,7 @@ import { parse, type Resources } from "../../allocator/index.ts";
 import { isTaskCalled } from "../../contract/task-name.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { visibleState } from "../../state/read-filter.ts";
 import { findSubjects, why, whyJson } from "../../state/why.ts";
 import type { ApiContext } from "../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
@@ -12,13 +13,13 @@ import type { PathRequest } from "./request.ts";
 /** Frameworks and tasks that one name may mean in one answer. */
 export const WHY_SUBJECTS_MAX = 16;
 
-export async function whyReply(context: ApiContext, { query }: PathRequest): Promise<Reply> {
+export async function whyReply(context: ApiContext, { query, caller }: PathRequest): Promise<Reply> {
   const subject = query.get("subject") ?? "";
   if (subject === "") return badRequest("Name a framework, a task or a role: ?subject=<id or name>");
   const wanted = wantedOf(query.get("needs") ?? query.get("wanted"));
   if (typeof wanted === "string") return badRequest(`Invalid 'needs': ${wanted}`);
   if (!(await context.master.confirmRead())) return text(503, "Leadership was lost; ask again");
-  const state = context.master.state();
+  const state = visibleState(context.master.state(), context.gate.acls(), caller);
   const isCalled = isTaskCalled(subject);
   const found = findSubjects(state, subject, (task) => isCalled(task.wire)).slice(0, WHY_SUBJECTS_MAX);
   if (found.length === 0) return text(404, nothingCalled(state, subject));

@@ -1,0 +1,33 @@
+// Which service or job a task belongs to. The services put the path into the ids of tasks, executors and instances.
+import type { Subject } from "./actions.ts";
+import { pathOfJob } from "./service-rules.ts";
+
+export type Workloads = NonNullable<Subject["workloads"]>;
+
+/** @param name of a framework, or of its store */
+export function workloadsOf(name: string): Pick<Subject, "workloads"> {
+  if (name === "marathon") return { workloads: "services" };
+  return name === "jobs" ? { workloads: "jobs" } : {};
+}
+
+/** `shop_web.instance-UUID…` and `shop.report_RUN.0.1`; undefined for any other id. */
+export function pathInId(workloads: Workloads, id: string): string | undefined {
+  if (workloads === "jobs") {
+    const [, job] = /^(.+)_\d{14}[A-Za-z0-9]{5}\.\d+\.\d+$/.exec(id) ?? [];
+    return job === undefined ? undefined : pathOfJob(job);
+  }
+  const [, name] = /^(.+)\.(?:instance|marathon)-[0-9a-f]{8}-/.exec(id) ?? [];
+  return name === undefined ? undefined : `/${name.replaceAll("_", "/")}`;
+}
+
+/** A task of the framework `owner`. */
+export function taskSubject(owner: Subject, taskId: string): Subject {
+  const path = owner.workloads === undefined ? undefined : pathInId(owner.workloads, taskId);
+  return path === undefined ? owner : { ...owner, path };
+}
+
+/** A command task's executor has the task's id. A pod's is `instance-ID`, and only its id lacks a container's suffix. */
+export function executorSubject(owner: Subject, executorId: string): Subject {
+  const isOfPod = /^instance-.*-[0-9a-f]{12}$/.test(executorId);
+  return taskSubject(owner, isOfPod ? executorId.slice("instance-".length) : executorId);
+}
