@@ -1,6 +1,8 @@
 // Events by which somebody finds a moment again: elections, agents that were lost, tasks that failed, orders of operators.
+
 import { describeEvent } from "../debugger/index.ts";
 import { isTerminal } from "../kernel/task-states.ts";
+import { userRequestText } from "../kernel/user-request.ts";
 import type { Event, EventOf } from "../state/events.ts";
 import { orderedAbout } from "../state/evolve/orders.ts";
 import type { AgentSpec, ClusterState } from "../state/model.ts";
@@ -50,7 +52,7 @@ function toldOf(event: Event, state: ClusterState): Told | null {
       return isFailure(name) ? { kind: "failure", text: `Task ${event.taskId}: ${wordsOf(name)}` } : null;
     }
     case "StoreChanged":
-      return deploymentMark(event, state);
+      return withRequests(deploymentMark(event, state), event);
     default:
       return event.askedBy === undefined || orderedAbout(event) === undefined
         ? null
@@ -88,6 +90,17 @@ function isFailure(state: string): boolean {
 /** `TASK_GONE_BY_OPERATOR`: "gone by operator". */
 function wordsOf(state: string): string {
   return state.replace("TASK_", "").replaceAll("_", " ").toLowerCase();
+}
+
+function withRequests(
+  mark: Told | null,
+  { onBehalfOf, askedBy }: EventOf<"StoreChanged"> & Event,
+): Told | null {
+  if (onBehalfOf === undefined || askedBy === undefined) return mark;
+  return {
+    kind: mark?.kind ?? "order",
+    text: `${onBehalfOf.map(userRequestText).join("; ")} (via ${askedBy})`,
+  };
 }
 
 /** The services put a key for each change that they begin to carry out. */

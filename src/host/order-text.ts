@@ -6,6 +6,8 @@ export interface ShownOrder {
   readonly by: string;
   /** Of the event. */
   readonly kind: string;
+  readonly action?: string;
+  readonly via?: string;
   readonly about: readonly string[];
 }
 
@@ -27,6 +29,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   AgentReleased: "released the id of agent",
 };
 
-export function orderText({ at, by, kind, about }: ShownOrder): string {
-  return `${new Date(at).toISOString()} ${by} ${DEEDS[kind] ?? kind} ${about.join(", ")}`.trimEnd();
+export function orderText({ at, by, kind, about, action, via }: ShownOrder): string {
+  const through = via === undefined ? "" : ` (via ${via})`;
+  return `${new Date(at).toISOString()} ${by} ${action ?? DEEDS[kind] ?? kind} ${about.join(", ")}${through}`.trimEnd();
 }

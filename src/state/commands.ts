@@ -1,5 +1,6 @@
 // What comes in, already parsed and validated for form: API calls, agents' messages, timers. Whether a command may be
 // carried out is for `decide`. The context brings time and ids, so that deciding reads no clock and draws no number.
+
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";
@@ -18,6 +19,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
+import type { UserRequest } from "../kernel/user-request.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type {
   AccessToken,
@@ -401,6 +403,7 @@ export interface ChangeStore {
   readonly deleted: readonly string[];
   /** Carried out once however often it comes. */
   readonly changeId?: string;
+  readonly onBehalfOf?: readonly UserRequest[];
   /** The store is to go with this framework. */
   readonly frameworkId?: FrameworkId;
   /** What nobody owns that was known is the owner's from now on: nobody comes without a name any more. */

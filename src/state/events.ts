@@ -1,6 +1,7 @@
 // What has happened: the log's content. Every event is a fact in the past tense and says all that `evolve` needs, so
 // that settings and clocks of the day are never asked again: deadlines stand in the events that set them. A new kind or
 // a changed field needs a new format version and a migration (codec.ts, migrations/).
+
 import type { Resources } from "../allocator/resources.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";
 import type {
@@ -17,6 +18,7 @@ import type {
   TaskId,
   Term,
 } from "../kernel/ids.ts";
+import type { UserRequest } from "../kernel/user-request.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -99,6 +101,8 @@ export interface StoreChanged {
   readonly deleted: readonly string[];
   /** By which its maker knows it, and may ask for it again. */
   readonly changeId?: string;
+  /** Since format 7: the requests of the framework's users that led to it. */
+  readonly onBehalfOf?: readonly UserRequest[];
   /** With which the store goes from now on. */
   readonly frameworkId?: FrameworkId;
 }

@@ -126,6 +126,9 @@ export interface Order {
   readonly by: string;
   /** The event's. */
   readonly kind: string;
+  /** Of a request that a framework carried out for the user `by`: what was done, and the framework's principal. */
+  readonly action?: string;
+  readonly via?: string;
   /** Ids of frameworks, agents or tokens, names of roles or machines; at most ORDER_SUBJECTS_MAX. */
   readonly about: readonly string[];
 }

@@ -76,7 +76,8 @@ export class ReadFilter {
     };
   }
 
-  seesOrder({ kind }: Pick<Order, "kind">): boolean {
+  seesOrder({ kind, about, via }: Pick<Order, "kind"> & Partial<Order>): boolean {
+    if (via !== undefined) return about?.every((path) => this.#sees("view_services", { path })) === true;
     if (OF_CREDENTIALS.test(kind)) return this.#sees("manage_tokens", {});
     return this.#seesAllWork || OF_CLUSTER.test(kind);
   }
@@ -89,7 +90,7 @@ export class ReadFilter {
       readonly taskId?: string;
     };
     if (store !== undefined) return this.#seesWhole(store);
-    if (this.seesOrder(event)) return true;
+    if (this.seesOrder({ kind: event.kind })) return true;
     if (frameworkId === undefined || taskId === undefined) return false;
     const framework = now.frameworks.get(frameworkId) ?? now.completedFrameworks.get(frameworkId);
     return framework !== undefined && this.#sees("view_tasks", taskSubject(ownerOf(framework), taskId));

@@ -1,6 +1,7 @@
 // "Why does my framework get no offers?", "why is my task still pending?": the allocator's explanation of the next
 // cycle, with what only the cluster knows: who holds an agent, since when, and what a task waits for. Plain data; the
 // words are for whoever shows it.
+import { taskSubject, workloadsOf } from "../access/workloads.ts";
 import {
   type AgentVerdict,
   type Explanation,
@@ -182,7 +183,9 @@ export function why(
     framework.id,
     ...framework.spec.roles,
     ...keptOut,
-    ...(task === undefined ? [] : [task.agentId]),
+    ...(task === undefined
+      ? []
+      : [task.agentId, taskSubject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
   ]);
   return {
     at: shownAt(state, now),

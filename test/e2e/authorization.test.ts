@@ -143,6 +143,20 @@ test("services and jobs need run_tasks for their user, and the path of each secr
   ).toBe(201);
 });
 
+test("the audit log names the user behind a change, and no refused request", async () => {
+  const { stdout } = await cli("admin", "state");
+  expect(stdout).toContain("kim changed service /shop/new (via services)");
+  expect(stdout).toContain("kim defined job /shop/a (via services)");
+  expect(stdout).not.toContain("/shop/pod");
+  expect((await request("admin", `${master}/tepui/v1/history/events?offers=false`)).text).toContain(
+    "[kim changed service /shop/new]",
+  );
+  expect((await request("admin", `${master}/tepui/v1/history/marks`)).text).toContain(
+    "kim changed service /shop/new",
+  );
+  expect((await cli("admin", "why", bankTask.id)).stdout).toContain("admin changed service /bank/");
+}, 90_000);
+
 /** Every row of the route tables that reads, with what lies below the prefixes. */
 function reads(): readonly (readonly [url: string, call?: object])[] {
   const agent = `http://${cluster.agents[0]?.api}`;

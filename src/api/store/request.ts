@@ -1,6 +1,8 @@
 // What somebody wants of a store: which one, and what is to become of it. Form only; whether it can be is decided elsewhere.
+
 import type { Caller } from "../../contract/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";
 import {
   STORE_CHANGE_CHARACTERS_MAX,
@@ -22,7 +24,7 @@ export interface Fault {
   readonly message: string;
 }
 
-const FIELDS = ["expect", "put", "delete", "id", "frameworkId"];
+const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf"];
 
 /** Whose stores a request is about: the caller's own unless it names somebody; "" for a caller whom nobody knows. */
 export function ownerIn(query: URLSearchParams, caller: Caller | null): string {
@@ -55,17 +57,38 @@ export function changeIn(body: string): Result<Wanted, Fault> {
       `"id" has 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, others for each change`,
     );
   if (frameworkId !== undefined && !isText(frameworkId)) return malformed('"frameworkId" is a text');
+  const requests = requestsIn(fields.onBehalfOf ?? []);
+  if (requests === null) return malformed(BAD_REQUESTS);
   const values = valuesIn(put);
   if (!values.ok) return values;
   const wanted = {
     expect: Object.entries(expect) as [string, number][],
     put: values.value,
     deleted: [...new Set(deleted)],
+    ...requests,
     ...(id === undefined ? {} : { changeId: id }),
     ...(frameworkId === undefined ? {} : { frameworkId: frameworkId as NonNullable<Wanted["frameworkId"]> }),
   };
   const fault = faultOfKeys(wanted) ?? faultOfSize(wanted);
   return fault === null ? ok(wanted) : err(fault);
+}
+
+const BAD_REQUESTS =
+  `"onBehalfOf" is a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
+  `a list of at most ${USER_REQUEST_PATHS_MAX} names`;
+
+function requestsIn(list: unknown): Pick<Wanted, "onBehalfOf"> | null {
+  if (!Array.isArray(list) || list.length > USER_REQUESTS_MAX || !list.every(isRequest)) return null;
+  const onBehalfOf = list.map(({ principal, action, about }) => ({ principal, action, about }));
+  return onBehalfOf.length === 0 ? {} : { onBehalfOf };
+}
+
+function isRequest(value: unknown): value is UserRequest {
+  if (!isObject(value) || !Array.isArray(value.about) || value.about.length > USER_REQUEST_PATHS_MAX)
+    return false;
+  return [value.principal, value.action, ...value.about].every((text) =>
+    isShort(text, STORE_KEY_CHARACTERS_MAX),
+  );
 }
 
 function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly StoreValue[], Fault> {

@@ -1,5 +1,7 @@
 // The words of the store that masters keep for frameworks: what it holds, what can be asked of it, and how it refuses.
+
 import type { Result } from "../../kernel/result.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
 
 /**
  * Keys with versions in the masters' replicated log: for what a framework must remember. `Store` speaks with a cluster; write
@@ -43,6 +45,8 @@ export interface StoreChange {
   readonly put?: Readonly<Record<string, StoreValue>>;
   /** Those that there are none of are left out. */
   readonly delete?: readonly string[];
+  /** Requests of the framework's own users that led to this change, for the audit log. */
+  readonly onBehalfOf?: readonly UserRequest[];
 }
 
 /** `revision` is the version of all keys that were put. */

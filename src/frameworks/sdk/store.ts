@@ -1,6 +1,8 @@
 // A framework's place for what it must remember, in the masters' replicated log. It can be read before subscribing.
+
 import { compareText } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX } from "../../kernel/user-request.ts";
 import { textOf } from "./answers.ts";
 import { FrameworkError } from "./errors.ts";
 import { headersOf, type Identity, trustOf } from "./identity.ts";
@@ -86,16 +88,23 @@ export class Store implements KeyStore {
     return await this.#read({ prefix });
   }
 
-  async change({ expect, put, delete: deleted }: StoreChange): Promise<Result<StoreChanged, StoreRefusal>> {
+  async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRefusal>> {
+    const { expect, put, delete: deleted } = change;
+    const requests = onBehalfOf
+      .slice(0, USER_REQUESTS_MAX)
+      .map((each) => ({ ...each, about: each.about.slice(0, USER_REQUEST_PATHS_MAX) }));
     const body = JSON.stringify({
       expect,
       put,
       delete: deleted,
       id: this.#newId(),
       frameworkId: this.#frameworkId,
+      onBehalfOf: requests.length === 0 ? undefined : requests,
     });
     const { status, text } = await this.#link.askText({ method: "POST", path: this.#pathWith({}), body });
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);
+    // An older master does not know the field, and the change matters more than its audit record.
+    if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) return err({ kind: "conflict", keys: (JSON.parse(text) as { keys: string[] }).keys });
     if (status === 413) return err({ kind: "too-large", message: messageIn(text) });
     throw new FrameworkError("refused", text, status);

@@ -3,6 +3,7 @@
 
 import type { Offer, OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
 import type { PathId } from "./definitions/types.ts";
 import type { Instance, InstanceTask, Place, RejectReason, RunSpec, ServicesState, Wanted } from "./model.ts";
 import type { FindSecret } from "./placement/secrets.ts";
@@ -26,6 +27,8 @@ export interface Services {
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<Changed | undefined, Locked>>;
+  /** Records the request in the audit log with the write that follows from `act`, which calls one method of this object. */
+  onBehalfOf?<Value>(request: UserRequest, act: () => Value): Value;
   /** Starts it again without the delay after failures. False: it has none. */
   resetDelay(specId: PathId): boolean;
   /** What Marathon's event stream tells, as it happens. @returns what ends it */

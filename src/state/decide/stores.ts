@@ -6,9 +6,12 @@ import type { ClusterState, Framework } from "../model.ts";
 import { changeIdOf, charactersOf, findStore, type Store, type StoreName, storeIdOf } from "../stores.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
+/** The format in which StoreChanged has `onBehalfOf`. */
+const ON_BEHALF_SINCE = 7;
+
 /** What changes nothing answers with the newest revision. */
 export function decideChangeStore(state: ClusterState, command: ChangeStore): Decision {
-  const { store: name, changeId, frameworkId } = command;
+  const { store: name, changeId, frameworkId, onBehalfOf } = command;
   const done = changeId === undefined ? undefined : doneBefore(state, name, changeId);
   if (done !== undefined) return changed([], done);
   const store = findStore(state.stores, name);
@@ -26,6 +29,7 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
       store: store === undefined || adoption.length > 0 ? name : { owner: store.owner, name: store.name },
       put: command.put,
       deleted,
+      ...(onBehalfOf === undefined || state.format < ON_BEHALF_SINCE ? {} : { onBehalfOf }),
       ...(changeId === undefined ? {} : { changeId }),
       ...(frameworkId === undefined ? {} : { frameworkId }),
     },

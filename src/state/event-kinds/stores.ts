@@ -1,4 +1,5 @@
 // Events of what frameworks keep in the cluster.
+import { userRequestText } from "../../kernel/user-request.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
@@ -17,9 +18,10 @@ export const STORE_EVENTS = {
     evolve: storeChanged,
     keep: keepStore,
     effects: changedEffects,
-    text: ({ store, put, deleted }) =>
+    text: ({ store, put, deleted, onBehalfOf }) =>
       [
         `${shownName(store)}:`,
+        ...(onBehalfOf === undefined ? [] : [`[${onBehalfOf.map(userRequestText).join("; ")}]`]),
         ...(put.length === 0 ? [] : [`put ${shownList(put.map(valueText))}`]),
         ...(deleted.length === 0 ? [] : [`delete ${shownList(deleted)}`]),
       ].join(" "),

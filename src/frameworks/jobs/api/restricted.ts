@@ -29,7 +29,15 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
     if (refusal !== undefined) throw new JobForbidden(refusal);
   };
   let seen: JobsState | undefined;
-  const changed = <Value>(result: Result<Value, JobRefusal>): Result<Value, JobRefusal> => {
+  const change = async <Value>(
+    action: string,
+    id: string,
+    act: () => Promise<Result<Value, JobRefusal>>,
+  ): Promise<Result<Value, JobRefusal>> => {
+    const { principal } = rights;
+    const result = await (principal === null
+      ? act()
+      : jobs.onBehalfOf({ principal, action, about: [pathOfJob(id)] }, act));
     seen = undefined;
     if (result.ok || result.error.kind !== "has-dependents") return result;
     const dependents = result.error.dependents.map((id) => (maySee(id) ? id : "(hidden)"));
@@ -46,25 +54,25 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       authorize(definition.id, definition.run);
       const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !maySee(id));
       if (hidden.length > 0) return err({ kind: "unknown-dependencies", ids: hidden });
-      return changed(await jobs.define(definition, ...rest));
+      return await change("defined job", definition.id, () => jobs.define(definition, ...rest));
     },
     async start(id, ...rest) {
       const work = workOf(id);
       if (work !== undefined) await rights.askAbout(needsOfJob(work));
       authorize(id, workOf(id));
-      return changed(await jobs.start(id, ...rest));
+      return await change("started job", id, () => jobs.start(id, ...rest));
     },
     async remove(id, ...rest) {
       authorize(id);
-      return changed(await jobs.remove(id, ...rest));
+      return await change("deleted job", id, () => jobs.remove(id, ...rest));
     },
     async markSucceeded(id) {
       authorize(id);
-      return changed(await jobs.markSucceeded(id));
+      return await change("marked a success of job", id, () => jobs.markSucceeded(id));
     },
     async stopRun(id, runId) {
       authorize(id);
-      return changed(await jobs.stopRun(id, runId));
+      return await change("stopped a run of job", id, () => jobs.stopRun(id, runId));
     },
   };
 }

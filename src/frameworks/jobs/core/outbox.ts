@@ -1,4 +1,5 @@
 // What turns leave behind: it is kept in their order, and only then do their actions leave and their callers get their answers.
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { SchedulerAction } from "../../services/core/actions.ts";
 import type { JobsPorts } from "./ports.ts";
 import type { Turn } from "./turn.ts";
@@ -6,6 +7,7 @@ import type { Turn } from "./turn.ts";
 type Left = Pick<Turn, "kept" | "actions">;
 
 interface Waiting extends Left {
+  readonly request: UserRequest | undefined;
   readonly tell: () => void;
   readonly fail: (error: Error) => void;
 }
@@ -26,9 +28,9 @@ export class Outbox {
   }
 
   /** @returns the answer, when what the turn has left is kept */
-  add<Answer>({ kept, actions }: Left, answer: Answer): Promise<Answer> {
+  add<Answer>({ kept, actions }: Left, answer: Answer, request?: UserRequest): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ kept, actions, tell: () => resolve(answer), fail: reject });
+      this.#waiting.push({ kept, actions, request, tell: () => resolve(answer), fail: reject });
       void this.#keepAll();
     });
   }
@@ -49,8 +51,9 @@ export class Outbox {
 
   async #keep(batch: readonly Waiting[]): Promise<void> {
     const turns = batch.map(({ kept }) => kept).filter((kept) => kept.length > 0);
+    const requests = batch.flatMap(({ kept, request }) => (kept.length > 0 ? (request ?? []) : []));
     try {
-      if (turns.length > 0) await this.#ports.keep(turns);
+      if (turns.length > 0) await this.#ports.keep(turns, requests);
       if (this.#isClosed) throw notActive();
       for (const action of together(batch.flatMap(({ actions }) => actions))) this.#ports.send(action);
       for (const { tell } of batch) tell();

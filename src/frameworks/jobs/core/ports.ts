@@ -1,7 +1,9 @@
 // What the core of the jobs needs of others: time, a calendar, a place for each task, the scheduler's connection and the store.
+
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Clock, Random } from "../../../kernel/ports.ts";
 import type { Result } from "../../../kernel/result.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { SchedulerAction } from "../../services/core/actions.ts";
 import type { OfferRest } from "../../services/parts.ts";
 import type { JobDefinition, Schedule, Work } from "../definitions/types.ts";
@@ -17,7 +19,7 @@ export interface JobsPorts {
    * Writes the entries of all turns in their order; those of one turn, at most 1,000, all or none. Resolves when they are kept;
    * called again only then. If it rejects, the core is over, and whoever is active next begins with what is kept.
    */
-  keep(turns: readonly (readonly Kept[])[]): Promise<void>;
+  keep(turns: readonly (readonly Kept[])[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
   /** Sends a call, if there is a connection; the core waits for no answer. */
   send(action: SchedulerAction): void;
 }
@@ -74,6 +76,8 @@ export interface RunningJobs {
   markSucceeded(jobId: string): Promise<Result<Job, JobRefusal>>;
   /** Ended runs stay as they are. */
   stopRun(jobId: string, runId: string): Promise<Result<Run, JobRefusal>>;
+  /** Records the request in the audit log with the write that follows from `act`, which calls one method of this object. */
+  onBehalfOf<Value>(request: UserRequest, act: () => Value): Value;
   /** When the schedule is due next; undefined if it is not any more. */
   next(job: Job, schedule: Schedule): number | undefined;
   /** No timer runs and nothing leaves after it. */

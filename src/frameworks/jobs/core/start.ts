@@ -1,6 +1,7 @@
 // Brings the core to life: turns one after the other, for what comes in, for what people ask for, and for what is due.
 
 import type { Timer } from "../../../kernel/ports.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import { handleAlarms } from "./alarms.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopRunOf } from "./definitions.ts";
 import type { Kept } from "./kept.ts";
@@ -19,6 +20,8 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
   const { clock } = ports;
   const state = restore(entries, clock.wallMs(), ports);
   const outbox = new Outbox(ports);
+  /** During `onBehalfOf`. */
+  let requested: UserRequest | undefined;
   let timer: Timer | undefined;
   /** Before the first turn: what a wrong clock had dealt with is found by it. */
   let lastMs = Number.POSITIVE_INFINITY;
@@ -31,7 +34,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
     lastMs = nowMs;
     const answer = work(turn);
     sleep();
-    return outbox.add(turn, answer);
+    return outbox.add(turn, answer, requested);
   }
 
   function sleep(): void {
@@ -50,6 +53,14 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
     start: (id, args) => takeTurn((turn) => startJob(turn, id, args)),
     markSucceeded: (id) => takeTurn((turn) => markSucceeded(turn, id)),
     stopRun: (jobId, runId) => takeTurn((turn) => stopRunOf(turn, jobId, runId)),
+    onBehalfOf(request, act) {
+      requested = request;
+      try {
+        return act();
+      } finally {
+        requested = undefined;
+      }
+    },
     next: ({ progress }, schedule) => {
       const through = progress.schedules[schedule.id];
       if (!schedule.enabled || through === undefined) return undefined;

@@ -1,5 +1,6 @@
 // Writes what the core of the jobs keeps into their store. The lease is in the store of the services; here stands whose turn it is
 // by that lease, and each change depends on it: nothing of a former active process arrives once another has begun.
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { KeyStore, StoreEntry } from "../../sdk/index.ts";
 import { LeaseLost } from "../../services/keeper/keeper.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "../../services/keeper/limits.ts";
@@ -9,7 +10,7 @@ const TURN_KEY = "turn";
 
 export interface Keeper {
   readonly entries: readonly Kept[];
-  keep(turns: readonly (readonly Kept[])[]): Promise<void>;
+  keep(turns: readonly (readonly Kept[])[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
 }
 
 /** @param leaseVersion later turns have a higher one @throws LeaseLost if another process has begun since */
@@ -25,9 +26,11 @@ export async function openKeeper(store: KeyStore, leaseVersion: number): Promise
   const { entries } = await store.list();
   return {
     entries: entries.flatMap((entry) => read(entry) ?? []),
-    async keep(turns) {
+    async keep(turns, onBehalfOf = []) {
+      let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
       for (const part of partsOf(turns)) {
-        const changed = await store.change({ expect, ...changeOf(part) });
+        const changed = await store.change({ expect, ...changeOf(part), ...audit });
+        audit = {};
         if (changed.ok) continue;
         throw changed.error.kind === "conflict" ? new LeaseLost() : new Error(changed.error.message);
       }

@@ -75,7 +75,7 @@ export class JobsProcess {
       random,
       calendar: createCalendar(),
       place: newTaskPlacement(secrets.find),
-      keep: (turns) => this.#keep(keeper.keep(turns), leaseVersion),
+      keep: (turns, onBehalfOf) => this.#keep(keeper.keep(turns, onBehalfOf), leaseVersion),
       send: (action) => scheduler.send(action),
     };
     const jobs = startJobs(ports, keeper.entries);

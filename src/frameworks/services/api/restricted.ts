@@ -52,16 +52,20 @@ export class RestrictedServices implements UsedServices {
     const { restart = [] } = options;
     let needs = needsOfAll([]);
     let isComplete = true;
-    const changed = await this.#services.change<Refused | Refusal>((wanted, version) => {
+    const about: PathId[] = [];
+    const authorized = (wanted: Wanted, version: string): Result<Wanted, Refused | Refusal> => {
       const next = change(wanted, version);
       if (!next.ok) return next;
-      const forbidden = this.#objection([...changedIn(wanted, next.value), ...restart]);
+      for (const id of new Set([...changedIn(wanted, next.value), ...restart])) about.push(id);
+      const forbidden = this.#objection(about);
       if (forbidden !== undefined) return err(forbidden);
       needs = needsOfAll(launchedBy(wanted, next.value, restart));
       isComplete = this.#rights.knows(needs);
       const objection = this.#rights.refusalToLaunch(needs);
       return objection === undefined ? next : err(objection);
-    }, options);
+    };
+    const action = restart.length > 0 ? "restarted service" : "changed service";
+    const changed = await this.#audited(action, about, () => this.#services.change(authorized, options));
     if (isComplete) return changed;
     await this.#rights.askAbout(needs);
     return await this.change(change, options);
@@ -72,8 +76,10 @@ export class RestrictedServices implements UsedServices {
     options?: KillOptions,
   ): Promise<Result<Killed, Locked | Refusal>> {
     const { instances } = this.#services.state();
-    const objection = this.#objection(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []));
-    return objection === undefined ? await this.#services.kill(instanceIds, options) : err(objection);
+    const about = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
+    const objection = this.#objection(about);
+    if (objection !== undefined) return err(objection);
+    return await this.#audited("killed instances of", about, () => this.#services.kill(instanceIds, options));
   }
 
   async cancelDeployment(
@@ -85,14 +91,23 @@ export class RestrictedServices implements UsedServices {
     const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
     const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
     const needs = needsOfAll(restored);
+    const about = [...(deployment?.after.keys() ?? [])];
     await this.#rights.askAbout(needs);
-    const objection =
-      this.#objection([...(deployment?.after.keys() ?? [])]) ?? this.#rights.refusalToLaunch(needs);
-    return objection === undefined ? await this.#services.cancelDeployment(id, options) : err(objection);
+    const objection = this.#objection(about) ?? this.#rights.refusalToLaunch(needs);
+    if (objection !== undefined) return err(objection);
+    return await this.#audited("cancelled the deployment of", about, () =>
+      this.#services.cancelDeployment(id, options),
+    );
   }
 
   resetDelay(specId: PathId): boolean {
     return this.#objection([specId]) === undefined && this.#services.resetDelay(specId);
+  }
+
+  #audited<Value>(action: string, about: readonly PathId[], act: () => Value): Value {
+    const { principal } = this.#rights;
+    if (principal === null || this.#services.onBehalfOf === undefined) return act();
+    return this.#services.onBehalfOf({ principal, action, about }, act);
   }
 
   #objection(ids: readonly PathId[]): Refusal | undefined {

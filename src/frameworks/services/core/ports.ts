@@ -1,6 +1,7 @@
 // What the core needs of others: time, randomness, a place for each instance, the scheduler's connection and the store.
 
 import type { Clock, Random } from "../../../kernel/ports.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { PlaceInstance, Services } from "../parts.ts";
 import type { FindSecret } from "../placement/secrets.ts";
 import type { SchedulerAction } from "./actions.ts";
@@ -18,7 +19,7 @@ export interface CorePorts {
    * only then.
    * If it rejects, the core is over: nothing leaves any more, and whoever is active next begins with what is kept.
    */
-  keep(entries: readonly Kept[]): Promise<void>;
+  keep(entries: readonly Kept[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
   /** Sends a call, if there is a connection; the core waits for no answer. */
   send(action: SchedulerAction): void;
 }

@@ -1,7 +1,9 @@
 // Brings the core to life: takes inputs and requests, has the keeper write what followed from them, and lets actions out after that.
 // While something is being written the next steps are made already; what they leave is written together.
+
 import type { Timer } from "../../../kernel/ports.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { ServicesState, Wanted } from "../model.ts";
 import type { Changed, ChangeOptions, Killed, KillOptions, Locked, MarathonEvent } from "../parts.ts";
@@ -42,6 +44,10 @@ class CoreServices implements RunningServices {
   private stepsMade = 0;
   private stepsKept = 0;
   private waiters: Waiter[] = [];
+  /** During `onBehalfOf`. */
+  private requested: UserRequest | undefined;
+  /** Carried out, and not written yet. */
+  private readonly requests: UserRequest[] = [];
   private isWriting = false;
   /** Why nothing is taken any more. */
   private over: Error | undefined;
@@ -104,6 +110,15 @@ class CoreServices implements RunningServices {
     });
   }
 
+  onBehalfOf<Value>(request: UserRequest, act: () => Value): Value {
+    this.requested = request;
+    try {
+      return act();
+    } finally {
+      this.requested = undefined;
+    }
+  }
+
   listen(listener: (event: MarathonEvent) => void): () => void {
     this.listeners.add(listener);
     return () => void this.listeners.delete(listener);
@@ -134,6 +149,8 @@ class CoreServices implements RunningServices {
     this.takeAll();
     const answer = this.finish(() => {
       const decided = decide();
+      // A refused request leaves nothing to write.
+      if (this.requested !== undefined && this.core.entries.length > 0) this.requests.push(this.requested);
       settle(this.core);
       return decided;
     });
@@ -182,7 +199,8 @@ class CoreServices implements RunningServices {
     }
     const parts = this.parts.splice(0, count);
     try {
-      for (const batch of batchesOf(parts.flatMap(({ entries }) => entries))) await this.ports.keep(batch);
+      for (const batch of batchesOf(parts.flatMap(({ entries }) => entries)))
+        await this.ports.keep(batch, this.requests.splice(0));
     } catch (error) {
       this.end(error instanceof Error ? error : new Error(String(error)));
     }

@@ -1,5 +1,6 @@
 // Writes what the core keeps into the cluster's store, as long as this process has the lease: each change says so, and so nothing
 // of a former active process arrives once another has begun.
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { type Kept, keyOf } from "../core/kept.ts";
 import { textOf } from "./entries.ts";
@@ -17,10 +18,12 @@ export class LeaseLost extends Error {
 export function newKeeper(
   store: KeyStore,
   leaseVersion: number,
-): (entries: readonly Kept[]) => Promise<void> {
-  return async (entries) => {
+): (entries: readonly Kept[], onBehalfOf?: readonly UserRequest[]) => Promise<void> {
+  return async (entries, onBehalfOf = []) => {
+    let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
     for (const part of partsOf(entries)) {
-      const changed = await store.change({ expect: { [LEASE_KEY]: leaseVersion }, ...part });
+      const changed = await store.change({ expect: { [LEASE_KEY]: leaseVersion }, ...part, ...audit });
+      audit = {};
       if (changed.ok) continue;
       throw changed.error.kind === "conflict" ? new LeaseLost() : new Error(changed.error.message);
     }

@@ -44,9 +44,9 @@ export class Turn {
     const [{ entries }, principal] = await Promise.all([parts.store.list(), parts.ownName()]);
     await parts.secrets.known;
     const write = newKeeper(parts.store, leaseVersion);
-    const keep: CorePorts["keep"] = async (kept) => {
+    const keep: CorePorts["keep"] = async (kept, onBehalfOf) => {
       try {
-        await write(kept);
+        await write(kept, onBehalfOf);
       } catch (error) {
         onEnd(error);
         throw error;
