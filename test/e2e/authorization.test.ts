@@ -85,6 +85,7 @@ beforeAll(async () => {
   await request("admin", `${services}/v1/jobs`, "POST", { id: `bank.${MARKER}`, run });
   await request("admin", `${services}/v1/jobs/bank.${MARKER}/runs`, "POST");
   await request("admin", `${master}/tepui/v1/stores/ledger`, "POST", { put: { [MARKER]: MARKER } });
+  await request("admin", `${services}/v2/secrets/bank/${MARKER}`, "PUT", { value: MARKER });
   bankTask = await eventually("three running tasks", async () => {
     const { tasks } = JSON.parse((await request("admin", `${master}/tasks`)).text) as {
       tasks: (typeof bankTask & { state: string })[];
@@ -241,9 +242,8 @@ test("a token without a role is announced, and a token signs in to the web UI", 
     });
     const page = await context.newPage();
     await page.goto(`${master}/ui/services`);
-    await page.getByRole("link", { name: "/shop/web" }).waitFor();
+    await page.getByRole("link", { name: "shop/web" }).waitFor();
     expect(await page.content()).not.toContain(MARKER);
-    await page.screenshot({ path: process.env.SHOT ?? "" });
   } finally {
     await browser.close();
   }

@@ -260,10 +260,16 @@ test("what is reserved for a role is not shown of agents to those who may not se
   agent.close();
 });
 
-test("why is told only to who may see all that there is", async () => {
-  const { port } = await startKnowing({ view_tasks: [{ principals: "NONE", users: ["root"] }] });
-  const why = (who: string) => ask(port, { path: "/tepui/v1/why?subject=x", headers: as(who) });
-  expect([(await why("kim")).status, (await why("web")).status]).toEqual([403, 403]);
+test("why explains only the frameworks that the user may view", async () => {
+  const { port } = await startKnowing();
+  await idOf(await subscribe(port, { ...INFO, name: "foreign", user: "bank" }, {}, as("kim")));
+  const why = (who: string) => ask(port, { path: "/tepui/v1/why?subject=foreign", headers: as(who) });
+  expect([(await why("kim")).status, (await why("web")).status]).toEqual([200, 404]);
+});
+
+test("why is refused to a user who may not view all roles", async () => {
+  const { port } = await startKnowing({ view_roles: [{ principals: "NONE", roles: ["bank"] }] });
+  expect((await ask(port, { path: "/tepui/v1/why?subject=x", headers: as("kim") })).status).toBe(403);
 });
 
 test("what a caller may not see is not described by the question whether it may", async () => {
