@@ -21,7 +21,7 @@ import { watchDisks } from "./disk-watch.ts";
 import type { Effect, ExecutorReply, Input, MasterFrame } from "./effects.ts";
 import { Fetches } from "./fetcher/fetches.ts";
 import { LaunchQueue } from "./launch-queue.ts";
-import { FULL_DISK_RETRY_MS, LAUNCHES_GATHERED_MS, TIMER_MS_MAX } from "./limits.ts";
+import { FULL_DISK_RETRY_MS, LAUNCHES_GATHERED_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
 import { leaveForgotten, networkFound } from "./networks/recovery.ts";
 import { type ContainerRecord, kindOf } from "./records.ts";
@@ -57,6 +57,8 @@ class AgentDriver implements Agent {
   #phase: Phase = "new";
   #inputs: Input[] = [];
   #pumping: Promise<void> | null = null;
+  #purgeTimer: Timer | null = null;
+  #isPurgeDue = false;
   #timer: Timer | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
   #nextRequest = 0;
@@ -245,7 +247,7 @@ class AgentDriver implements Agent {
     this.#pumping ??= this.#work().finally(() => {
       this.#pumping = null;
       // What came between the last look at the queue and this moment.
-      if (this.#inputs.length > 0 && this.#phase === "running") void this.#pump();
+      if ((this.#inputs.length > 0 || this.#isPurgeDue) && this.#phase === "running") void this.#pump();
     });
     return this.#pumping;
   }
@@ -265,6 +267,7 @@ class AgentDriver implements Agent {
       await this.#save(changes);
       for (const effect of effects) this.#perform(effect);
       this.#launches.cancelEnding();
+      await this.#purgeSecrets();
       await this.#endIfDone();
     } while (this.#inputs.length > 0 && this.#phase === "running");
     this.#arm();
@@ -296,6 +299,21 @@ class AgentDriver implements Agent {
     if (changes.length > 0) await this.#checkpoints?.commit(changes);
   }
 
+  /** The journal only grows, so a forgotten task's secrets would stay in it until it happens to be compacted. */
+  async #purgeSecrets(): Promise<void> {
+    if (this.#phase !== "running") return;
+    if (this.#isPurgeDue) {
+      this.#isPurgeDue = false;
+      await this.#checkpoints?.compact();
+    }
+    if (this.#checkpoints?.hasDeletedSecrets !== true || this.#phase !== "running") return;
+    this.#purgeTimer ??= this.#options.clock.after(SECRETS_PURGE_MS, () => {
+      this.#purgeTimer = null;
+      this.#isPurgeDue = true;
+      void this.#pump();
+    });
+  }
+
   /** After a failed write it is unknown what the disk holds: nothing more may be done (invariant 1). */
   #fail(error: unknown): void {
     this.#halt();
@@ -308,6 +326,7 @@ class AgentDriver implements Agent {
     this.#launches.cancelEnding();
     this.#checker.stop();
     this.#timer?.cancel();
+    this.#purgeTimer?.cancel();
     this.#endDiskWatch();
     this.#endGathering();
     this.#link.stop();

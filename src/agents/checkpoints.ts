@@ -12,6 +12,8 @@ const HEADER_BYTES = 8;
 const COMPACT_FACTOR = 4;
 const FOLDER = "checkpoints";
 const DRAFT = `${FOLDER}/draft`;
+/** As packed in a task or executor with a secret: the type of a variable or volume, and the field of an image pull config. */
+const SECRET_MARKS = ["\xa6SECRET", "\xa6config"].map((mark) => Buffer.from(mark, "latin1"));
 const packr = new Packr({ useRecords: false });
 
 /** A key with its packed record, or null to forget it. */
@@ -32,6 +34,10 @@ export interface Checkpoints {
    * the agent must end.
    */
   commit(changes: readonly Change[]): Promise<void>;
+  /** The file still has a record with a secret that has been deleted since. */
+  readonly hasDeletedSecrets: boolean;
+  /** Rewrites the file with only the live records, if the disk has room. Never during a commit; rejects as that does. */
+  compact(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -66,6 +72,7 @@ class Journal implements Checkpoints {
   /** The packed record of every live key, to rewrite the journal from. */
   readonly #live = new Map<string, Uint8Array>();
   recovered: ReadonlyMap<string, unknown> = new Map();
+  hasDeletedSecrets = false;
 
   constructor(disk: Disk, file: DiskFile, generation: number, roomAgain?: () => Promise<void>) {
     this.#disk = disk;
@@ -105,7 +112,7 @@ class Journal implements Checkpoints {
     await this.#file.sync();
     this.#size += frame.length;
     this.#room = Math.max(this.#room, this.#size);
-    if (this.#wantsCompaction()) await this.#compactIfRoom();
+    if (this.#wantsCompaction()) await this.compact();
   }
 
   /** A batch that was not written whole is written anew over what there is of it. */
@@ -152,7 +159,9 @@ class Journal implements Checkpoints {
   }
 
   #remember(key: string, record: Uint8Array | null): void {
-    this.#liveBytes -= this.#live.get(key)?.length ?? 0;
+    const old = this.#live.get(key);
+    if (record === null && old !== undefined) this.hasDeletedSecrets ||= mayHoldSecret(old);
+    this.#liveBytes -= old?.length ?? 0;
     if (record === null) this.#live.delete(key);
     else this.#live.set(key, record);
     this.#liveBytes += record?.length ?? 0;
@@ -163,7 +172,7 @@ class Journal implements Checkpoints {
     return this.#size > size;
   }
 
-  async #compactIfRoom(): Promise<void> {
+  async compact(): Promise<void> {
     try {
       await this.#compact();
     } catch (error) {
@@ -195,8 +204,14 @@ class Journal implements Checkpoints {
     this.#size = frame.length;
     this.#room = room;
     this.#compactFrom = 0;
+    this.hasDeletedSecrets = false;
     await this.removeOthers();
   }
+}
+
+function mayHoldSecret({ buffer, byteOffset, byteLength }: Uint8Array): boolean {
+  const record = Buffer.from(buffer, byteOffset, byteLength);
+  return SECRET_MARKS.some((mark) => record.includes(mark));
 }
 
 /** Of a file with room at its end: nothing was written there, but perhaps the last zeros of a batch. */

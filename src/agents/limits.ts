@@ -107,3 +107,6 @@ export const PROCESS_IO_HEARTBEAT_MS = 30_000;
 export const SESSION_OUTPUT_MS_MAX = 1_000;
 /** How long it can be asked how a session ended. Milliseconds. */
 export const SESSION_KEPT_MS = 10_000;
+
+/** After a task with secrets is forgotten, the journal is rewritten without it this much later, and no more often. Milliseconds. */
+export const SECRETS_PURGE_MS = 10_000;

@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { headerOf } from "../../src/contract/authorization.ts";
 import type { Secret } from "../../src/contract/types.ts";
 import { Store } from "../../src/frameworks/sdk/index.ts";
@@ -24,7 +24,6 @@ const ACLS = {
 
 let directory: string;
 let cluster: TestCluster;
-let scheduler: HandScheduler;
 
 const passwordOf = (principal: string) => `${principal}-password`;
 const credentialsOf = (principal: string) => ({ principal, secret: passwordOf(principal) });
@@ -44,6 +43,13 @@ async function file(name: string, content: string): Promise<string> {
   return join(directory, name);
 }
 
+/** Of all files below a directory of the cluster. */
+async function contentsOf(name: string): Promise<string> {
+  const entries = await readdir(join(cluster.dataDirectory, name), { recursive: true, withFileTypes: true });
+  const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  return (await Promise.all(paths.map((path) => readFile(path, "latin1").catch(() => "")))).join("\n");
+}
+
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-secrets-"));
   const lines = Object.entries(ROLES).map(([name, role]) => `${name} ${passwordOf(name)} ${role}\n`);
@@ -60,7 +66,6 @@ beforeAll(async () => {
 }, 90_000);
 
 afterAll(async () => {
-  await scheduler?.stop();
   await cluster?.destroy();
   vi.unstubAllEnvs();
   await rm(directory, { recursive: true, force: true });
@@ -99,7 +104,8 @@ test("any framework passes secrets by value, or refers to its own store and to n
   const credentials = credentialsOf("other");
   const store = new Store({ masters: cluster.apis, name: "mine", credentials });
   await store.change({ put: { token: { value: BY_REFERENCE, secret: true } } });
-  scheduler = new HandScheduler(cluster, { name: "other", credentials });
+  const scheduler = new HandScheduler(cluster, { name: "other", credentials });
+  onTestFinished(() => scheduler.stop());
   await scheduler.start();
   const launch = (id: string, secret: Secret) => {
     const value = `printf %s "$TOKEN" > ${join(directory, id)}`;
@@ -126,15 +132,7 @@ test("any framework passes secrets by value, or refers to its own store and to n
 }, 120_000);
 
 test("no value is in the master's files, the debug logs or /state", async () => {
-  const texts: string[] = [];
-  for (const name of ["m1", "logs"]) {
-    const entries = await readdir(join(cluster.dataDirectory, name), {
-      recursive: true,
-      withFileTypes: true,
-    });
-    for (const entry of entries.filter((each) => each.isFile()))
-      texts.push(await readFile(join(entry.parentPath, entry.name), "latin1").catch(() => ""));
-  }
+  const texts = [await contentsOf("m1"), await contentsOf("logs")];
   const headers = { Authorization: headerOf({ kind: "basic", ...credentialsOf("root") }) };
   texts.push(await (await fetch(`http://${cluster.apis[0]}/state`, { headers })).text());
   const all = texts.join("\n");
@@ -153,4 +151,28 @@ test("a secret comes from standard input, and is removed", async () => {
   expect(await store.get("secret/shop/piped")).toMatchObject({ value: "piped", secret: true });
   expect(await as("kim", "secret", "rm", "shop/piped")).toMatchObject({ code: 0 });
   expect(await store.get("secret/shop/piped")).toBeUndefined();
+}, 60_000);
+
+test("a job gets its secret by reference", async () => {
+  const seen = join(directory, "seen-by-job");
+  const run = {
+    ...{ cpus: 0.1, mem: 32, disk: 0, cmd: `printf %s "$PASSWORD" > ${seen}` },
+    ...{ secrets: { password: { source: "/shop/password" } }, env: { PASSWORD: { secret: "password" } } },
+  };
+  const definition = await file("job.json", JSON.stringify({ id: "report", run }));
+  expect(await as("root", "job", "apply", definition)).toMatchObject({ code: 0 });
+  expect(await as("root", "job", "run", "--name", "report")).toMatchObject({ code: 0 });
+  expect(await readFile(seen, "utf8")).toBe(BY_REFERENCE);
+  const { stdout } = await tepui(["log", "cat", "--json", join(cluster.dataDirectory, "m1")]);
+  expect(stdout.split("\n").find((line) => line.includes("TEPUI_JOB"))).toContain(
+    "marathon/secret/shop/password",
+  );
+}, 60_000);
+
+test("the agent's work directory keeps the secrets of running tasks only", async () => {
+  await eventually(
+    "the finished task's secret to go",
+    async () => !(await contentsOf("a1")).includes(BY_VALUE),
+  );
+  expect(await contentsOf("a1")).toContain(BY_REFERENCE);
 }, 60_000);
