@@ -72,7 +72,7 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
 ];
 
 const cli = async (...words: readonly string[]) =>
-  (await tepui([...words, "--master", cluster.apis.join()])).stdout;
+  (await tepui(words, { env: { TEPUI_MASTER: cluster.apis.join() } })).stdout;
 const create = (id: string, app: object) =>
   postJson(`http://${cluster.services?.api}/v2/apps`, { id, cmd: "sleep 1000", cpus: 0.1, mem: 32, ...app });
 

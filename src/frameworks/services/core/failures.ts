@@ -7,6 +7,8 @@ import { isReady } from "./instances.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "./limits.ts";
 
 export interface RecordedFailure extends TaskFailure {
+  /** The task ended before its agent had started it. */
+  readonly neverStarted?: boolean;
   /** Absent after recovery, for lost tasks, and in records of older releases. */
   readonly streak?: { readonly count: number; readonly stableAfterMs: number };
 }
@@ -27,7 +29,15 @@ export function recordFailure(
     stableAfterMs: Math.min(Math.max(uptimeMs * STABLE_UPTIME_FACTOR, STABLE_MS_MIN), STABLE_MS_MAX),
   };
   const where = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
-  const failure = { ...ending, ...where, specVersion, at: core.nowMs };
+  const neverStarted =
+    ending.state === "TASK_FAILED" && (condition === "Provisioned" || condition === "Staging");
+  const failure = {
+    ...ending,
+    ...where,
+    specVersion,
+    at: core.nowMs,
+    ...(neverStarted ? { neverStarted } : {}),
+  };
   persist(core, specId, OWN.has(ending.state) ? { ...failure, streak } : failure);
 }
 
