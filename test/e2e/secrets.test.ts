@@ -131,10 +131,14 @@ test("any framework passes secrets by value, or refers to its own store and to n
   );
 }, 120_000);
 
-test("no value is in the master's files, the debug logs or /state", async () => {
+test("no value is in the master's files, the debug logs, /state or an export of the log", async () => {
   const texts = [await contentsOf("m1"), await contentsOf("logs")];
   const headers = { Authorization: headerOf({ kind: "basic", ...credentialsOf("root") }) };
   texts.push(await (await fetch(`http://${cluster.apis[0]}/state`, { headers })).text());
+  const dataDirectory = join(cluster.dataDirectory, "m1");
+  expect(await tepui(["log", "export", dataDirectory, join(directory, "export")])).toMatchObject({ code: 0 });
+  texts.push(await readFile(join(directory, "export"), "latin1"));
+  texts.push((await tepui(["log", "cat", "--json", dataDirectory])).stdout);
   const all = texts.join("\n");
   expect(all).toContain("printf %s");
   const forms = [BY_REFERENCE, BY_VALUE].flatMap((value) => [value, Buffer.from(value).toString("base64")]);
@@ -151,6 +155,9 @@ test("a secret comes from standard input, and is removed", async () => {
   expect(await store.get("secret/shop/piped")).toMatchObject({ value: "piped", secret: true });
   expect(await as("kim", "secret", "rm", "shop/piped")).toMatchObject({ code: 0 });
   expect(await store.get("secret/shop/piped")).toBeUndefined();
+  const { stdout } = await tepui(["log", "cat", join(cluster.dataDirectory, "m1")]);
+  expect(stdout).toContain("kim removed secret /shop/piped");
+  expect(stdout).toContain("kim set secret /shop/");
 }, 60_000);
 
 test("a job gets its secret by reference", async () => {

@@ -30,7 +30,11 @@ export async function putSecret(context: ApiContext, request: ApiRequest): Promi
   return await changing(context, name, (store, keys) =>
     change(
       store,
-      { put: { [key]: { value, secret: true } }, delete: keys.filter((each) => each !== key) },
+      {
+        put: { [key]: { value, secret: true } },
+        delete: keys.filter((each) => each !== key),
+        ...audited(context, "set secret", name),
+      },
       name,
     ),
   );
@@ -41,7 +45,7 @@ export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<
   return changing(context, name, async (store, keys) =>
     keys.length === 0
       ? message(404, `Secret '${name}' does not exist`)
-      : await change(store, { delete: keys }, name),
+      : await change(store, { delete: keys, ...audited(context, "removed secret", name) }, name),
   );
 }
 
@@ -60,6 +64,11 @@ async function changing(
       entries.filter((entry) => nameOf(entry) === name).map(({ key }) => key),
     );
   });
+}
+
+function audited({ rights }: ApiContext, action: string, name: string): Pick<StoreChange, "onBehalfOf"> {
+  const principal = rights?.principal ?? null;
+  return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
 
 async function change(store: KeyStore, wanted: StoreChange, name: string): Promise<Reply> {
