@@ -2,14 +2,16 @@
 import type { Edit } from "../definitions/edit.ts";
 import { ignoredOf } from "../definitions/ignored.ts";
 import { message, type Reply } from "./reply.ts";
-import type { Route } from "./routes.ts";
 
 const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "wipe"];
 const WARNED_FIELDS_MAX = 10;
 const WARNING_CHARACTERS_MAX = 1_000;
 
 /** 400 for a parameter whose loss would change what the request does. */
-export function queryRefusal({ method, path }: Route, query: URLSearchParams): Reply | undefined {
+export function queryRefusal(
+  { method, path }: { readonly method: string; readonly path: string },
+  query: URLSearchParams,
+): Reply | undefined {
   if (method === "GET" || method === "HEAD") return undefined;
   for (const [name, given] of query) {
     const known = BOOLEANS.find((each) => each.toLowerCase() === name.toLowerCase().replaceAll(/[-_]/g, ""));
