@@ -104,8 +104,12 @@ function subjectOf(
     ...(user === undefined ? {} : { user }),
     ...(principal === undefined ? {} : { principal }),
   };
-  if (permission === "view_tasks")
-    return taskSubject(subject, idIn(item, "task_id") ?? idIn(item, "id") ?? "");
+  if (permission === "view_tasks") {
+    // TASK_UPDATED names its task only in the status.
+    const taskId =
+      idIn(item, "task_id") ?? idIn(fieldsIn(item, "status") ?? {}, "task_id") ?? idIn(item, "id");
+    return taskSubject(subject, taskId ?? "");
+  }
   if (permission !== "view_executors" && permission !== "view_containers") return subject;
   return executorSubject(subject, idIn(info, "executor_id") ?? idIn(info, "id") ?? "");
 }

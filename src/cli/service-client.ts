@@ -83,6 +83,7 @@ export async function servicesClient(flags: ServiceFlags): Promise<ServicesClien
 interface FrameworksShown {
   readonly frameworks: readonly {
     readonly name: string;
+    readonly principal?: string;
     readonly active: boolean;
     readonly webui_url?: string;
   }[];
@@ -92,7 +93,10 @@ async function addressFromMasters(masters: readonly string[]): Promise<string> {
   for (;;) {
     const patience = { masters, deadlineMs: performance.now() };
     const { frameworks } = (await leaderJson("/frameworks", patience)) as FrameworksShown;
-    const urls = frameworks.filter(({ name }) => name === FRAMEWORK).sort((a, b) => +b.active - +a.active);
+    const named = frameworks.filter(({ name }) => name === FRAMEWORK);
+    // Any framework can take this name, and would be sent the user's credentials.
+    const trusted = named.filter(({ principal }) => principal === "services");
+    const urls = (trusted.length > 0 ? trusted : named).sort((a, b) => +b.active - +a.active);
     const url = urls[0]?.webui_url ?? "";
     if (URL.canParse(url)) return new URL(url).host;
     if (!(await isNew(patience))) {

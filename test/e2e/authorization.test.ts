@@ -158,6 +158,43 @@ test("the audit log names the user behind a change, and no refused request", asy
   expect((await cli("admin", "why", bankTask.id)).stdout).toContain("admin changed service /bank/");
 }, 90_000);
 
+test("a rollback needs what the old version needs", async () => {
+  const url = `${services}/v2/apps/shop/old`;
+  const { version } = JSON.parse((await request("admin", url, "PUT", { cmd: "true", instances: 0 })).text);
+  expect((await request("kim", `${url}?force=true`, "PUT", { user: "nobody" })).status).toBe(200);
+  expect(await request("kim", `${url}?force=true`, "PUT", { version })).toEqual({
+    status: 403,
+    text: expect.stringContaining("run_tasks root"),
+  });
+});
+
+test("the operator API's event stream omits another team's tasks", async () => {
+  const untilShop = async (user: string, id: string): Promise<string> => {
+    const headers = {
+      Authorization: `Basic ${btoa(`${user}:${user}-secret`)}`,
+      "Content-Type": "application/json",
+    };
+    const { body } = await fetch(`${master}/api/v1`, {
+      method: "POST",
+      headers,
+      body: '{"type":"SUBSCRIBE"}',
+    });
+    const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0 };
+    for (const job of [`bank.${MARKER}.${id}`, `shop.${id}`]) {
+      await request("admin", `${services}/v1/jobs`, "POST", { id: job, run });
+      await request("admin", `${services}/v1/jobs/${job}/runs`, "POST");
+    }
+    let text = "";
+    for await (const chunk of body ?? []) {
+      text += Buffer.from(chunk).toString();
+      if (new RegExp(`TASK_UPDATED.*shop.${id}.*TASK_FINISHED`).test(text)) break;
+    }
+    return text;
+  };
+  expect(await untilShop("admin", "first")).toContain(`${MARKER}.first`);
+  expect(await untilShop("olga", "second")).not.toContain(MARKER);
+}, 90_000);
+
 /** Every row of the route tables that reads, with what lies below the prefixes. */
 function reads(): readonly (readonly [url: string, call?: object])[] {
   const agent = `http://${cluster.agents[0]?.api}`;
@@ -223,6 +260,10 @@ test("no route shows another team's services, jobs, tasks or stores", async () =
 test("the CLI works within a user's paths, and names the rule outside them", async () => {
   expect((await cli("kim", "service", "ls")).stdout).toContain("shop/web");
   expect((await cli("kim", "service", "logs", "shop/web")).stdout).toContain("open");
+  const run = ["service", "run", "--name", "shop/cli", "--cpus", "0.1", "--mem", "32"];
+  expect((await cli("kim", ...run, "--", "sleep", "600")).stderr).toContain("rule 2 of run_tasks");
+  expect(await cli("kim", ...run, "--user", "nobody", "--", "sleep", "600")).toMatchObject({ code: 0 });
+  expect((await cli("kim", "service", "show", "shop/web")).code).toBe(0);
   expect((await cli("kim", "job", "ls")).stdout).toContain("shop.root");
   expect((await cli("kim", "service", "show", "bank/db")).stderr).toContain("view_services /bank/db");
   expect((await cli("nina", "service", "ls")).stderr).toContain("the role framework does not have");

@@ -21,8 +21,8 @@ export interface Target {
   readonly query: URLSearchParams;
 }
 
-/** Routes about single services, which are authorized by path. */
-const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets)(\/|$)/;
+/** Routes about single services, which are authorized by path; and `info`, which clients read before they deploy. */
+const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|info)(\/|$)/;
 /** Those of Metronome and Chronos, likewise. */
 const OF_JOBS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 

@@ -3,7 +3,7 @@
 import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../../../sdk/index.ts";
 import { SECRET_PREFIX, secretNameOf } from "../../placement/secrets.ts";
 import type { ApiContext } from "../context.ts";
-import { json, message, type Reply } from "../reply.ts";
+import { json, message, type Reply, refused } from "../reply.ts";
 import type { ApiRequest } from "../request.ts";
 
 const NAME_RULE =
@@ -30,7 +30,11 @@ export async function putSecret(context: ApiContext, request: ApiRequest): Promi
   return await changing(context, name, (store, keys) =>
     change(
       store,
-      { put: { [key]: { value, secret: true } }, delete: keys.filter((each) => each !== key) },
+      {
+        put: { [key]: { value, secret: true } },
+        delete: keys.filter((each) => each !== key),
+        ...audit(context, "set secret", name),
+      },
       name,
     ),
   );
@@ -41,7 +45,7 @@ export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<
   return changing(context, name, async (store, keys) =>
     keys.length === 0
       ? message(404, `Secret '${name}' does not exist`)
-      : await change(store, { delete: keys }, name),
+      : await change(store, { delete: keys, ...audit(context, "deleted secret", name) }, name),
   );
 }
 
@@ -51,8 +55,8 @@ async function changing(
   name: string,
   action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
 ): Promise<Reply> {
-  if (context.rights?.mayChange(`/${name}`) === false)
-    return message(403, `Not allowed here (change_services /${name})`);
+  const refusal = context.rights?.refusalOfSecret(name);
+  if (refusal !== undefined) return refused(refusal);
   return await withStore(context, async (store) => {
     const { entries } = await store.list(SECRET_PREFIX);
     return await action(
@@ -60,6 +64,11 @@ async function changing(
       entries.filter((entry) => nameOf(entry) === name).map(({ key }) => key),
     );
   });
+}
+
+function audit({ rights }: ApiContext, action: string, name: string): Pick<StoreChange, "onBehalfOf"> {
+  const principal = rights?.principal ?? null;
+  return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
 
 async function change(store: KeyStore, wanted: StoreChange, name: string): Promise<Reply> {
