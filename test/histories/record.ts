@@ -158,7 +158,8 @@ function adoptStore(cluster: Cluster): boolean {
   for (const owner of ["", "web"]) {
     const put = [{ key: "a", value: owner }];
     const store = { owner, name: "adopted" };
-    cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], adopts: true });
+    const onBehalfOf = [{ principal: "kim", action: "changed service", about: ["/shop/web"] }];
+    cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], adopts: true, onBehalfOf });
   }
   return true;
 }
