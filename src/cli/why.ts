@@ -63,12 +63,17 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
     throw new Error("name a framework, a task or a role; tepui state shows what there is");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
   const diagnoses = await source.diagnoses(subject);
-  const reports = await reportsOn(subject, flags.needs, source, diagnoses[0]);
+  const reports = await reportsOn(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
+    // The user may see a service without seeing its scheduler.
+    if (error instanceof NothingCalled && diagnoses.length > 0) return [];
+    throw error;
+  });
   if (diagnoses.length === 0) {
     if (flags.json === true) return printJson(reports);
     return print(inTurn((await chosenOf(subject, stillOf(reports))).map(whyText)));
   }
-  if (flags.json === true) return printJson(reports.map((report) => ({ ...report, diagnoses })));
+  if (flags.json === true)
+    return printJson((reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses })));
   for (const diagnosis of diagnoses)
     print(
       flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
@@ -150,7 +155,9 @@ function leaderSource({ master, at }: WhyFlags): Source {
       // Older masters know it by the first name.
       const query = { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) };
       try {
-        return (await ask(at === undefined ? "why" : "history/why", query)) as readonly Report[];
+        const reports = (await ask(at === undefined ? "why" : "history/why", query)) as readonly Report[];
+        // An entry without a framework holds only a diagnosis.
+        return reports.filter((report) => "framework" in report);
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         throw new NothingCalled(`${error.message}; tepui state shows what there is`, { cause: error });

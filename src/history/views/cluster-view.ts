@@ -13,6 +13,7 @@ import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 const MILLIS = 1_000;
 
 export function environmentOf(state: ClusterState, frameworkName: string): Environment {
+  const schedulers = [...state.frameworks.values()].filter(({ spec }) => spec.name === frameworkName);
   let agents: readonly AgentView[] | undefined;
   const view: ClusterView = {
     agents: () => {
@@ -25,9 +26,9 @@ export function environmentOf(state: ClusterState, frameworkName: string): Envir
       return { id, host, state: connection?.kind ?? "removed", since: connection?.since ?? null };
     },
     quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
-    isSchedulerConnected: [...state.frameworks.values()].some(
-      ({ spec, connection }) => spec.name === frameworkName && connection.kind === "connected",
-    ),
+    // A scheduler that is hidden from the user is not known to be disconnected.
+    isSchedulerConnected:
+      schedulers.length === 0 || schedulers.some(({ connection }) => connection.kind === "connected"),
   };
   return { absence: view.absence, placement: (needs) => placementCauses(needs, view) };
 }

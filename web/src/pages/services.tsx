@@ -32,7 +32,7 @@ const SERVICES: readonly Column<ServiceRow>[] = [
     width: 1.6,
     show: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
-  { field: "state", title: "State", width: 1.4, show: ({ state, cause }) => <State name={cause ?? state} /> },
+  { field: "state", title: "State", width: 1.7, show: ({ state, cause }) => <State name={cause ?? state} /> },
   { field: "running", title: "Instances", show: (row) => <Instances row={row} /> },
   {
     field: "runs",
