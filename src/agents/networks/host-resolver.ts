@@ -4,7 +4,17 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import type { NameServers } from "../ports.ts";
-import { overrideResolvConf } from "./resolv-conf.ts";
+import { dnsOfLines, overrideResolvConf } from "./resolv-conf.ts";
+
+/**
+ * Outside names must resolve while the agent is down. Masters on port 53 do that; without them the host's servers remain. They
+ * are not added otherwise, because musl asks all servers at once and takes the first NXDOMAIN.
+ * @param servers the agent's, then the masters'
+ */
+export function hostNetworkResolvConf(ofHost: string, servers: readonly string[]): string {
+  const fallbacks = servers.length > 1 ? [] : (dnsOfLines(ofHost.split("\n")).nameservers ?? []);
+  return overrideResolvConf(ofHost, { nameservers: [...servers, ...fallbacks] });
+}
 
 export class HostResolver {
   readonly #file: string;
@@ -35,7 +45,7 @@ export class HostResolver {
   async #write(): Promise<string | null> {
     const servers = await this.#servers.serve([this.#address]);
     if (servers.length === 0) return null;
-    const text = overrideResolvConf(await readFile("/etc/resolv.conf", "utf8"), { nameservers: servers });
+    const text = hostNetworkResolvConf(await readFile("/etc/resolv.conf", "utf8"), servers);
     if (text === (await readFile(this.#file, "utf8").catch(() => null))) return this.#file;
     // Running containers keep the file that they have mounted.
     await writeFile(`${this.#file}.new`, text, { mode: 0o644 });
