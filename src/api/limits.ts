@@ -65,8 +65,8 @@ export const PAGES_KEPT_MS = 60_000;
 
 /** Between two pings of an agent. Milliseconds. */
 export const AGENT_PING_INTERVAL_MS = 5_000;
-/** Pings without a pong after which an agent's connection is dead: 75 s, as in Mesos. */
-export const AGENT_PINGS_MISSED_MAX = 15;
+/** Pings without a pong after which the master closes the connection. That ends no task: the agent has time to reconnect. */
+export const AGENT_PINGS_MISSED_MAX = 4;
 /**
  * A master of which an agent has heard nothing for so long is dead for it. Milliseconds. A leader whose machine has lost
  * power ends no connection: its agents have to find the next one well before that one gives them up for unreachable.

@@ -91,3 +91,23 @@ test("an ingress without a credential exits with the reason", async () => {
     stderr: expect.stringContaining("only to those it knows"),
   });
 });
+
+test("a machine that falls silent is named as the cause, and stays listed", async () => {
+  const { leader } = JSON.parse(await run("tepui members list --json"));
+  // The leader and its connections to the other agents stay, so only missed pings can reveal the loss.
+  const { hostname } = present(
+    cluster.servers.findLast((_, i) => leader !== `m${i + 1}`),
+    "a follower's machine",
+  );
+  const app = { id: "pinned", cmd: "exec sleep 600", cpus: 0.1, constraints: [["hostname", "IS", hostname]] };
+  await run(`echo '${JSON.stringify(app)}' > pinned.json && tepui service apply pinned.json`);
+  await cluster.network.setCable(hostname, false);
+  await eventually(
+    "the diagnosis",
+    async () => /pinned.*agent unreachable/.test(await run("tepui service ls")),
+    70_000,
+  );
+  expect(await run("tepui why pinned")).toContain(hostname);
+  expect(await run("tepui service show pinned")).not.toMatch(/\bhealthy\b/);
+  expect(await run("tepui agents list")).toContain(hostname);
+});

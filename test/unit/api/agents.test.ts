@@ -108,7 +108,7 @@ describe("an agent", () => {
     agent.close();
   });
 
-  it("that answers pings stays, one that does not is gone after 75 seconds", async () => {
+  it("that answers pings stays, one that does not is disconnected after 25 seconds", async () => {
     const { master, clock, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -120,7 +120,7 @@ describe("an agent", () => {
     }
     expect(agent.closedFor).toBeNull();
     agent.answersPings = false;
-    for (let i = 0; i < 15; i++) clock.advance(5_000);
+    for (let i = 0; i < 4; i++) clock.advance(5_000);
     expect(agent.closedFor).toBeNull();
     clock.advance(6_000);
     await agent.untilClosed();
@@ -133,7 +133,7 @@ describe("an agent", () => {
     agent.register();
     await agent.nextOf("registered");
     // All of this passes before anything that the agent sends can be read.
-    clock.advance(80_000);
+    clock.advance(25_000);
     await agent.nextOf("ping");
     await new Promise((resolve) => setTimeout(resolve, 50));
     clock.advance(1_000);
