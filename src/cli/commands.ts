@@ -244,7 +244,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     name: "why",
     usage: "[options] <framework-or-task>",
-    description: "explain why a framework gets no offers, or what a task, a service or a job waits for",
+    description: "explain why a service, a job or a task is not running, or why a framework gets no offers",
     load: async () => (await import("./why.ts")).whyCommand(),
   },
   {

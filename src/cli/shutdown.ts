@@ -2,6 +2,7 @@
 // safe because every server recovers from a crash at any point.
 import { SHUTDOWN_MS_MAX, SHUTDOWN_STARTING_MS_MAX } from "./limits.ts";
 import { untilStopped } from "./stopping.ts";
+import { tell } from "./terminal.ts";
 
 export interface Shutdown {
   /** Call it when startup is complete. */
@@ -30,7 +31,7 @@ export function watchShutdown(): Shutdown {
 }
 
 function timeOut(limit: string): never {
-  process.stderr.write(`tepui: shutdown timed out (${limit}); exiting now\n`);
+  tell(`shutdown timed out (${limit}); exiting now`);
   return exitWithoutJoining();
 }
 
