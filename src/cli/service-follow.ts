@@ -58,6 +58,20 @@ export async function follow(client: ServicesClient, deployed: Deployed, flags: 
   }
 }
 
+/**
+ * Waits for the first step of a deletion, which stops the services. Later steps belong to other services, whose unfinished
+ * deployment the deletion took over.
+ */
+export async function untilStopped(
+  client: ServicesClient,
+  deployed: Deployed,
+  flags: FollowFlags,
+): Promise<void> {
+  const isStopping = ({ currentActions }: DeploymentShown) =>
+    currentActions.some(({ action }) => action.startsWith("Stop"));
+  await new DeploymentView(client, deployed, flags.master).untilDone(Number.POSITIVE_INFINITY, isStopping);
+}
+
 class DeploymentView {
   readonly #client: ServicesClient;
   readonly #deployed: Deployed;
@@ -75,12 +89,13 @@ class DeploymentView {
     this.#masters = masters;
   }
 
-  /** @returns false when it takes longer than so many seconds */
-  async untilDone(seconds: number): Promise<boolean> {
+  /** @param isAwaited false for a step that the caller does not wait for @returns false when it takes longer than so many seconds */
+  async untilDone(seconds: number, isAwaited = (_: DeploymentShown) => true): Promise<boolean> {
     const deadlineMs = performance.now() + seconds * MS_PER_SECOND;
     try {
       for (;;) {
         const current = await this.#current();
+        if (current !== undefined && !isAwaited(current)) return true;
         const progress = await this.#show(current ?? this.#last);
         if (current === undefined && (await this.#isOver(progress))) return true;
         if (performance.now() > deadlineMs) return false;

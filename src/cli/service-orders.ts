@@ -10,7 +10,7 @@ import {
   serviceSettings,
   servicesClient,
 } from "./service-client.ts";
-import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
+import { type FollowFlags, follow, followSettings, untilStopped } from "./service-follow.ts";
 import { orNothing } from "./service-progress.ts";
 import type { AppShown, Deployed, PodShown } from "./service-shapes.ts";
 import { reportRetainedVolumes, requireVolumeRetention } from "./service-volumes.ts";
@@ -73,6 +73,10 @@ async function finish(
   done: string,
 ): Promise<void> {
   await follow(client, deployed, flags);
+  report(deployed, flags, done);
+}
+
+function report(deployed: Deployed, flags: FollowFlags, done: string): void {
   if (flags.json === true) printJson(deployed);
   else print(flags.detach === true ? deployed.deploymentId : done);
 }
@@ -176,7 +180,8 @@ async function removeAll(
       (await orNothing(removePod(client, id, query))) ??
       (await orNothing(client.send<Deployed>("DELETE", `/v2/groups${id}?${query}`)));
     if (deployed === undefined) throw nobody(id);
-    await finish(client, deployed, flags, `${id} is gone`);
+    if (flags.detach !== true) await untilStopped(client, deployed, flags);
+    report(deployed, flags, `${id} is gone`);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
 }

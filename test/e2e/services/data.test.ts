@@ -129,3 +129,12 @@ test("run lists what it drops, and rollback skips two broken versions", async ()
   expect(await service("rollback", "web")).toMatchObject({ code: 0 });
   expect(await getJson(`${api}/v2/apps/web`)).toMatchObject({ app: { cmd: "sleep 600" } });
 });
+
+test("rm does not wait for another service of the same stuck deployment", async () => {
+  const stuck = (id: string) => ({ id, cmd: "true", constraints: [["rack", "IS", "none"]] });
+  expect(await send("PUT", "/v2/apps", [stuck("/stuck/a"), stuck("/stuck/b"), stuck("/stuck/c")])).toBe(200);
+  expect(await service("rm", "stuck/a", "stuck/b")).toMatchObject({
+    code: 0,
+    stdout: "/stuck/a is gone\n/stuck/b is gone\n",
+  });
+});
