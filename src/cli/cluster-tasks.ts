@@ -183,6 +183,8 @@ export function taskCalled(which: string, tasks: readonly ClusterTask[]): Cluste
   const ways: readonly ((task: ClusterTask) => boolean)[] = [
     ({ id }) => id === which,
     ({ name }) => name === which,
+    // The tasks of the service /shop/db are called db.shop.
+    ({ name }) => name === which.split("/").filter(Boolean).reverse().join("."),
     ({ id, name }) => id.includes(which) || name.includes(which),
   ];
   const meant = ways.map((isIt) => tasks.filter(isIt)).find((found) => found.length > 0) ?? [];

@@ -65,6 +65,9 @@ const POLL_MS = 300;
 const WITH_RUNS = "embed=activeRuns&embed=history";
 
 export function jobPath(name: string, rest = ""): string {
+  const dotted = name.split("/").filter(Boolean).join(".");
+  if (name.includes("/"))
+    throw new Error(`a job's name has dots instead of slashes, as in ${dotted || "shop.report"}`);
   return `/v1/jobs/${encodeURIComponent(name)}${rest}`;
 }
 

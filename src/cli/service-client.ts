@@ -161,6 +161,9 @@ function detailText({ errors, path }: Detail): string {
 
 /** Of what Marathon's reader of JSON says. */
 const WORDS: Readonly<Record<string, string>> = {
+  "Persistent volumes can not be changed!": "persistent volumes cannot be changed",
+  "Resident apps cannot have the role *":
+    'a persistent volume needs the role of the top-level group: "role: data" for /data/db',
   "error.expected.jsstring": "must be a text",
   "error.expected.jsnumber": "must be a number",
   "error.expected.int": "must be a whole number",

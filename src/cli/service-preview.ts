@@ -91,12 +91,20 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
         ignoredOf(edit.value.unknown).map((each) => ({ ...each, place: item.place })),
       );
     if (changed.ok) after = changed.value;
-    else problems.push(`${item.place}: ${refusalText(changed.error.body)}`);
+    else problems.push(problemText(item, changed.error));
   }
   for (const { path, place, reason } of ignored)
     if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  // A misspelled field is often the cause of a refusal.
+  const typos = ignored
+    .filter(({ nearest }) => nearest !== undefined)
+    .map((each) => ignoredText(each).slice(2));
+  if (problems.length > 0) throw new Error([...typos, ...problems].join("\n"));
   return { changes: changesBetween(wanted, after), ignored };
+}
+
+function problemText({ place }: WantedItem, { body }: Refusal): string {
+  return place === "--name" ? refusalText(body) : `${place}: ${refusalText(body)}`;
 }
 
 const noPast = { spec: () => undefined, wanted: () => undefined };

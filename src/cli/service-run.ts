@@ -53,7 +53,8 @@ const settings: readonly Setting[] = [
   ...portSettings,
   {
     flags: "--ingress",
-    description: "tepui ingress opens the agent's port of -p, and instances take any free one",
+    description:
+      "publish the agent's port of -p through the ingress (deploy it once: tepui ingress --everywhere)",
   },
   {
     flags: "--health-path <path>",

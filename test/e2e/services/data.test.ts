@@ -138,3 +138,15 @@ test("rm does not wait for another service of the same stuck deployment", async 
     stdout: "/stuck/a is gone\n/stuck/b is gone\n",
   });
 });
+
+test("a misspelled volumes field is named, and exec finds a service by its path", async () => {
+  const store = { ...database("typo"), id: "/shop/store" };
+  expect(await apply(store)).toMatchObject({ code: 0 });
+  const { volumes: volume, type } = store.container;
+  expect(await apply({ ...store, container: { type, volume } })).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/did you mean "volumes"\?\n.*persistent volumes cannot be changed/),
+  });
+  const exec = await tepui(["exec", "--master", cluster.apis.join(), "shop/store", "--", "cat", "disk/log"]);
+  expect(exec).toMatchObject({ code: 0, stdout: "typo\n" });
+});

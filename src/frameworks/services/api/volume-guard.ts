@@ -29,7 +29,7 @@ export function withSameVolumes(
     const errors = [
       UNCHANGEABLE[spec.kind],
       `${id} has ${describeVolumes(old)}, but the new definition has ${describeVolumes(spec)}. ` +
-        `To start over without the data: tepui service ${command}`,
+        `To keep the data, keep the volumes as they are, or use tepui service update. To delete the data: tepui service ${command}`,
     ];
     return err(refusal(422, "Object is not valid", [{ path: "/", errors }]));
   }
