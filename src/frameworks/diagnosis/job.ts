@@ -11,7 +11,13 @@ export interface ActiveRun {
   readonly tasks: readonly Task[];
 }
 
-export function diagnoseJob(name: string, runs: readonly ActiveRun[], environment: Environment): Diagnosis {
+/** @param last the run that ended last; it matters only while none is active */
+export function diagnoseJob(
+  name: string,
+  runs: readonly ActiveRun[],
+  last: Run | undefined,
+  environment: Environment,
+): Diagnosis {
   const running = runs
     .flatMap(({ tasks }) => tasks)
     .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
@@ -19,6 +25,8 @@ export function diagnoseJob(name: string, runs: readonly ActiveRun[], environmen
     ...each.tasks.flatMap((task) => taskCauses(each.run, task, environment)),
     ...(isPending(each) ? environment.placement(requirementsOf(each.run.work)) : []),
   ]);
+  if (runs.length === 0 && last?.end?.outcome === "failed")
+    causes.push({ kind: "run-failed", runId: last.id, message: last.end.message ?? "no details" });
   return { kind: "job", name, wanted: null, running, causes: relevant(causes) };
 }
 

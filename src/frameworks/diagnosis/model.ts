@@ -41,6 +41,7 @@ export type InstanceCause =
       /** Tasks on absent agents: their last reported state and health are stale. */
       readonly taskIds: readonly string[];
     }
+  | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
   | { readonly kind: "starting"; readonly count: number };
 
 export type PlacementCause =

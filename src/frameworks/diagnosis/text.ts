@@ -17,6 +17,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "readiness-check": "not ready",
   "agent-unreachable": "agent unreachable",
   "volume-agent-absent": "volume unavailable",
+  "run-failed": "last run failed",
   starting: "starting",
   quota: "quota",
   constraint: "constraint",
@@ -68,6 +69,8 @@ function textOf(cause: Cause): string {
       return `${agentText(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
     case "volume-agent-absent":
       return `${agentText(cause.agent)}, and it holds the persistent volume`;
+    case "run-failed":
+      return `${cause.runId}: ${cause.message}`;
     case "starting":
       return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
     case "quota":

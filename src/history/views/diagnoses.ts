@@ -33,11 +33,13 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
 export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
   const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "jobs", prefix, inflate));
   if (!read("job/").has(id)) return undefined;
-  const runs = [...read<Run>("run/").values()]
+  const own = [...read<Run>("run/").values()].filter(({ jobId }) => jobId === id);
+  const last = own.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
+  const runs = own
     // Any client may write to a store of this name.
-    .filter(({ jobId, end, work }) => jobId === id && end === undefined && work.placement !== undefined)
+    .filter(({ end, work }) => end === undefined && work.placement !== undefined)
     .map((run) => ({ run, tasks: [...read<Task>(`task/${run.id}/`).values()] }));
-  return describe(diagnoseJob(id, runs, environmentOf(state, "jobs")));
+  return describe(diagnoseJob(id, runs, last, environmentOf(state, "jobs")));
 }
 
 /** Of the service and the job with that name. Without a name: of all services that have a cause. */
