@@ -1,4 +1,6 @@
 // What works after `npm start` also works on a secured cluster of three machines whose hostnames do not resolve.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { present } from "../../src/kernel/assert.ts";
 import type { Environment } from "../machines/machine.ts";
@@ -90,6 +92,37 @@ test("an ingress without a credential exits with the reason", async () => {
     code: 1,
     stderr: expect.stringContaining("only to those it knows"),
   });
+});
+
+test("the manual's rules keep two teams apart, and the audit log names who deleted a service", async () => {
+  const manual = await readFile(join(import.meta.dirname, "../../docs/access.md"), "utf8");
+  const rules = /### Two teams[^{]+(.+?)```/s.exec(manual)?.[1] ?? "";
+  for (const server of cluster.servers) {
+    const settings = JSON.parse(await server.read("/etc/tepui-master/master.json"));
+    await server.write("/etc/tepui-master/acls.json", rules);
+    await server.write("/etc/tepui-master/master.json", JSON.stringify({ ...settings, acls: "acls.json" }));
+    await cluster.units.get(`${server.hostname}/tepui-master`)?.stop();
+    await startUnit(server, "/etc/tepui-master/tepui-master.service");
+    await eventually("the master", () =>
+      run(`curl -sf --cacert $TEPUI_CA https://${server.address}:5050/health`),
+    );
+  }
+  operator = await cluster.user("olga", "operator");
+  const [kim, lee] = [await cluster.user("kim", "framework"), await cluster.user("lee", "framework")];
+  const start = "tepui service run --name shop/cart --image busybox";
+  await run("printf sesame | tepui secret set shop/cart-key", kim);
+  await expect(run(`${start} -- 'exec sleep 600'`, kim)).rejects.toThrow("run_tasks");
+  await expect(run(`${start} --user nobody -- 'exec sleep 600'`, lee)).rejects.toThrow("change_services");
+  await run(`${start} --user nobody -- 'echo started; exec sleep 600'`, kim);
+  await eventually("its log", async () =>
+    (await run("tepui service logs shop/cart", kim)).includes("started"),
+  );
+  expect(await run("tepui why shop/cart", kim)).toContain("1 of 1 running");
+  const lists = "tepui service ls; tepui job ls; tepui secret ls; tepui ps -a";
+  expect(await run(lists, kim)).toContain("cart");
+  expect(await run(lists, lee)).not.toContain("cart");
+  await run("tepui service rm shop/cart", kim);
+  expect(await run("tepui state", cluster.admin)).toContain("kim deleted service /shop/cart");
 });
 
 test("a machine that falls silent is named as the cause, and stays listed", async () => {

@@ -1,6 +1,7 @@
 // The services as one caller sees and changes them, where it may not do so with all: apps, pods and groups that it may not see are not
 // there for it, and what would change one that it may not change is refused as a whole.
 import { err, type Result } from "../../../kernel/result.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
 import { rollbackTarget } from "../core/healthy-versions.ts";
 import { isSameValue } from "../core/same-value.ts";
 import { countOf, isSameConfig } from "../core/spec.ts";
@@ -53,10 +54,13 @@ export class RestrictedServices implements UsedServices {
     let needs = needsOfAll([]);
     let isComplete = true;
     const about: PathId[] = [];
+    // Filled in when the core applies the change, before it writes the record.
+    const record = { action: "restarted service", about };
     const authorized = (wanted: Wanted, version: string): Result<Wanted, Refused | Refusal> => {
       const next = change(wanted, version);
       if (!next.ok) return next;
       for (const id of new Set([...changedIn(wanted, next.value), ...restart])) about.push(id);
+      if (restart.length === 0) record.action = actionOf(wanted, next.value);
       const forbidden = this.#objection(about);
       if (forbidden !== undefined) return err(forbidden);
       needs = needsOfAll(launchedBy(wanted, next.value, restart));
@@ -64,8 +68,7 @@ export class RestrictedServices implements UsedServices {
       const objection = this.#rights.refusalToLaunch(needs);
       return objection === undefined ? next : err(objection);
     };
-    const action = restart.length > 0 ? "restarted service" : "changed service";
-    const changed = await this.#audited(action, about, () => this.#services.change(authorized, options));
+    const changed = await this.#audited(record, () => this.#services.change(authorized, options));
     if (isComplete) return changed;
     await this.#rights.askAbout(needs);
     return await this.change(change, options);
@@ -79,7 +82,9 @@ export class RestrictedServices implements UsedServices {
     const about = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
     const objection = this.#objection(about);
     if (objection !== undefined) return err(objection);
-    return await this.#audited("killed instances of", about, () => this.#services.kill(instanceIds, options));
+    return await this.#audited({ action: "killed instances of", about }, () =>
+      this.#services.kill(instanceIds, options),
+    );
   }
 
   async cancelDeployment(
@@ -95,8 +100,9 @@ export class RestrictedServices implements UsedServices {
     await this.#rights.askAbout(needs);
     const objection = this.#objection(about) ?? this.#rights.refusalToLaunch(needs);
     if (objection !== undefined) return err(objection);
-    return await this.#audited("cancelled the deployment of", about, () =>
-      this.#services.cancelDeployment(id, options),
+    return await this.#audited(
+      { action: options.force ? "cancelled the deployment of" : "rolled back", about },
+      () => this.#services.cancelDeployment(id, options),
     );
   }
 
@@ -104,16 +110,21 @@ export class RestrictedServices implements UsedServices {
     return this.#objection([specId]) === undefined && this.#services.resetDelay(specId);
   }
 
-  #audited<Value>(action: string, about: readonly PathId[], act: () => Value): Value {
+  #audited<Value>(record: Omit<UserRequest, "principal">, act: () => Value): Value {
     const { principal } = this.#rights;
     if (principal === null || this.#services.onBehalfOf === undefined) return act();
-    return this.#services.onBehalfOf({ principal, action, about }, act);
+    return this.#services.onBehalfOf(Object.assign(record, { principal }), act);
   }
 
   #objection(ids: readonly PathId[]): Refusal | undefined {
     const id = ids.find((each) => !this.#rights.mayChange(each));
     return id === undefined ? undefined : this.#rights.refusalToChange(id);
   }
+}
+
+function actionOf(wanted: Wanted, next: Wanted): string {
+  const ids = differing(wanted.specs, next.specs);
+  return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
 }
 
 /** The definitions of which the change starts new instances. Scaling down starts none. */
