@@ -38,6 +38,16 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     /ECONNREFUSED.*\d+ restart/,
   ],
   [
+    "agent-checked",
+    {
+      cmd: SERVER,
+      ...PORT,
+      healthChecks: [{ ...HEALTH, protocol: "MESOS_HTTP", delaySeconds: 3, maxConsecutiveFailures: 2 }],
+    },
+    "health check",
+    /MESOS_HTTP \/missing fails: .*404.*\d+ restart/,
+  ],
+  [
     "unready",
     { ...PORT, readinessChecks: [{ path: "/ready", portName: "http" }] },
     "not ready",

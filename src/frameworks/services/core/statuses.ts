@@ -170,7 +170,8 @@ function noteFailure(core: Core, instance: Instance, condition: Condition, statu
   const wasAsked = instance.condition === "Killing";
   const isUnhealthy = state === "TASK_KILLED" && healthy === false;
   const isOrderly = condition === "Finished" || condition === "Killed";
-  if (isOrderly && (wasAsked || (state !== "TASK_FINISHED" && !isUnhealthy))) return;
+  // An agent that kills an unhealthy task sends TASK_KILLING first, as for a kill that was asked for.
+  if (isOrderly && !isUnhealthy && (wasAsked || state !== "TASK_FINISHED")) return;
   const taskId = task_id.value;
   // The agent reported the result of the health check in the previous status.
   const previous = findTask(core, taskId)?.task.message;
