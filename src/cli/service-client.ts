@@ -52,22 +52,31 @@ export interface ServicesClient {
 }
 
 export async function servicesClient(flags: ServiceFlags): Promise<ServicesClient> {
-  const addresses = flags.services ?? [await addressFromMasters(flags.master)];
+  let addresses = flags.services ?? [await addressFromMasters(flags.master)];
   let active = 0;
   const at = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
   const get = async (path: string): Promise<Answer> => {
-    const deadlineMs = performance.now() + PATIENCE_MS;
+    let deadlineMs: number | undefined;
     for (;;) {
       const answer = await ask(at(path), "GET", undefined).catch((error: Error) => error);
       if (!(answer instanceof Error) && answer.status !== 503) return answer;
+      deadlineMs ??= performance.now() + PATIENCE_MS;
       active++;
-      if (performance.now() > deadlineMs || (answer instanceof Error && active === addresses.length)) {
+      // The machine that the masters named may be down: another process takes over within seconds, and they name that one.
+      const mayMove = flags.services === undefined && !/ECONNREFUSED/.test(String(answer));
+      const hasTriedAll = answer instanceof Error && active === addresses.length && !mayMove;
+      if (performance.now() > deadlineMs || hasTriedAll) {
         throw new Error(
           `the services do not answer (${answer instanceof Error ? answer.message : answer.text}); start them with ` +
             "tepui services, or say where they are with --services host:port",
         );
       }
       await sleep(POLL_MS);
+      if (flags.services === undefined)
+        addresses = await addressFromMasters(flags.master).then(
+          (address) => [address],
+          () => addresses,
+        );
     }
   };
   return {

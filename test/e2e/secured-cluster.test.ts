@@ -109,6 +109,7 @@ test("the manual's rules keep two teams apart, and the audit log names who delet
   }
   operator = await cluster.user("olga", "operator");
   const [kim, lee] = [await cluster.user("kim", "framework"), await cluster.user("lee", "framework")];
+  await run("tepui service rm shop");
   const start = "tepui service run --name shop/cart --image busybox";
   await run("printf sesame | tepui secret set shop/cart-key", kim);
   await expect(run(`${start} -- 'exec sleep 600'`, kim)).rejects.toThrow("run_tasks");
@@ -135,6 +136,8 @@ test("a machine that falls silent is named as the cause, and stays listed", asyn
   const app = { id: "pinned", cmd: "exec sleep 600", cpus: 0.1, constraints: [["hostname", "IS", hostname]] };
   await run(`echo '${JSON.stringify(app)}' > pinned.json && tepui service apply pinned.json`);
   await cluster.network.setCable(hostname, false);
+  // The active services process may be on that machine, too.
+  expect(await run("tepui service ls")).toContain("pinned");
   await eventually(
     "the diagnosis",
     async () => /pinned.*agent unreachable/.test(await run("tepui service ls")),
