@@ -1,8 +1,10 @@
 // What the words after `tepui` ask for; the work is left to the other files of this folder.
+
 import { Command, CommanderError } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { packageVersion } from "../host/version.ts";
 import { COMMANDS, type CommandEntry } from "./commands.ts";
+import { linesOf } from "./problems.ts";
 import { redacted } from "./redacted.ts";
 import { print, tell } from "./terminal.ts";
 
@@ -25,7 +27,7 @@ export async function runProgram(words: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
     else {
-      tell(redacted(error instanceof Error ? error.message : String(error)));
+      for (const line of linesOf(error)) tell(redacted(line));
       // Not by itself: the channel to whoever started us would keep a process alive that has failed.
       process.exit(exitCodeOf(error));
     }

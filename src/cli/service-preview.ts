@@ -21,6 +21,7 @@ import { NULL_NUMBER } from "../frameworks/services/definitions/reader.ts";
 import type { RunSpec, Wanted } from "../frameworks/services/model.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Result } from "../kernel/result.ts";
+import { Problems } from "./problems.ts";
 import { refusalText, type ServicesClient } from "./service-client.ts";
 import type { WantedItem } from "./service-files.ts";
 
@@ -99,7 +100,7 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
   const typos = ignored
     .filter(({ nearest }) => nearest !== undefined)
     .map((each) => ignoredText(each).slice(2));
-  if (problems.length > 0) throw new Error([...typos, ...problems].join("\n"));
+  if (problems.length > 0) throw new Problems([...typos, ...problems]);
   return { changes: changesBetween(wanted, after), ignored };
 }
 
