@@ -85,6 +85,7 @@ function srvPorts(): Promise<readonly number[]> {
 }
 
 test("the first instance is in neither DNS nor the ingress until it is ready", async () => {
+  await eventually("the DNS server", () => resolver.resolve4("leader.mesos"));
   await deploy("1");
   expect(await srvPorts()).toEqual([]);
   await expect(resolver.resolve4("web.marathon.mesos")).rejects.toThrow(/ENODATA|ENOTFOUND/);
