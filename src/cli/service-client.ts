@@ -9,8 +9,9 @@ import { withFeatureHint } from "./feature-hint.ts";
 import { leaderJson } from "./operator-client.ts";
 import type { Setting } from "./settings.ts";
 
-/** Another process may have to take over first. */
 const PATIENCE_MS = 15_000;
+/** Another process may have to take over first, which takes longest if the leading master went down with the active one. */
+const TAKEOVER_MS = 30_000;
 const POLL_MS = 300;
 /** After a cluster's start, until its services have one of their own behind them. */
 const START_SECONDS_MAX = 30;
@@ -60,7 +61,7 @@ export async function servicesClient(flags: ServiceFlags): Promise<ServicesClien
     for (;;) {
       const answer = await ask(at(path), "GET", undefined).catch((error: Error) => error);
       if (!(answer instanceof Error) && answer.status !== 503) return answer;
-      deadlineMs ??= performance.now() + PATIENCE_MS;
+      deadlineMs ??= performance.now() + TAKEOVER_MS;
       active++;
       // The machine that the masters named may be down: another process takes over within seconds, and they name that one.
       const mayMove = flags.services === undefined && !/ECONNREFUSED/.test(String(answer));

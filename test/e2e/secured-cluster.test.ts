@@ -146,4 +146,25 @@ test("a machine that falls silent is named as the cause, and stays listed", asyn
   expect(await run("tepui why pinned")).toContain(hostname);
   expect(await run("tepui service show pinned")).not.toMatch(/\bhealthy\b/);
   expect(await run("tepui agents list")).toContain(hostname);
+  await cluster.network.setCable(hostname, true);
+  await eventually(
+    "the agent to return",
+    async () => (await run("tepui why pinned")).includes("no problem"),
+    70_000,
+  );
+});
+
+test("commands and the services go on when the leader's machine falls silent", async () => {
+  const { leader } = JSON.parse(await run("tepui members list --json"));
+  const { hostname, address } = present(cluster.servers[Number(leader.slice(1)) - 1], "the leader's machine");
+  // As behind a router: packets to the machine vanish, and no ARP failure reports it.
+  for (const machine of [cluster.workstation, ...cluster.servers].filter((each) => each.address !== address))
+    await machine.run(`ip neigh replace ${address} lladdr 02:00:00:00:00:01 dev eth0 nud permanent`);
+  await cluster.network.setCable(hostname, false);
+  const env = { ...operator, TEPUI_MASTER: `${address},${operator.TEPUI_MASTER}` };
+  await eventually(
+    "a new service",
+    () => run("timeout 100 tepui service run --name after -- 'exec sleep 600'", env),
+    60_000,
+  );
 });

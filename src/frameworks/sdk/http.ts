@@ -1,10 +1,11 @@
 // Requests to masters over real sockets: connections that are kept open for calls, and one of its own for each stream.
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import { https, requestCluster, type Trust } from "../../contract/cluster-request.ts";
 import { Agent } from "../../contract/node-http.ts";
 import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 import { FrameworkError } from "./errors.ts";
-import { CALLS_AT_ONCE_MAX } from "./limits.ts";
+import { CALLS_AT_ONCE_MAX, CONNECT_TIMEOUT_MS, STREAM_KEEPALIVE_MS } from "./limits.ts";
 import type { BodyReader, Transport, TransportAnswer, TransportRequest } from "./outside.ts";
 import { Pipeline } from "./pipeline.ts";
 
@@ -48,7 +49,9 @@ function send(
     const outgoing = requestCluster(`http://${addressText(address.value)}${path}`, options, undefined, trust);
     let timer: NodeJS.Timeout | undefined;
     // Many calls at once wait for a connection: that is no fault of the master's.
-    outgoing.once("socket", () => {
+    outgoing.once("socket", (socket) => {
+      if (socket.connecting) limitConnect(socket);
+      if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
       timer = setTimeout(() => outgoing.destroy(new Error("no answer in time")), patienceMs);
     });
     outgoing.once("response", (response) => {
@@ -61,6 +64,13 @@ function send(
     });
     outgoing.end(body);
   });
+}
+
+function limitConnect(socket: Socket): void {
+  // After a pause of this process, timers fire before I/O is read: look again once it has been.
+  const giveUp = () => socket.connecting && socket.destroy(new Error("no connection in time"));
+  const timer = setTimeout(() => setImmediate(giveUp), CONNECT_TIMEOUT_MS);
+  for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
 }
 
 function answerOf(response: IncomingMessage): TransportAnswer {

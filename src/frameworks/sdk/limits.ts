@@ -10,7 +10,11 @@ export const BACKOFF_MS_MAX = 5_000;
 export const HEARTBEATS_MISSED_MAX = 3;
 /** A master that has not answered a request by then is given up. Milliseconds. */
 export const REQUEST_TIMEOUT_MS = 10_000;
-/** The same for a call to the master that serves our stream: it is there, and may be busy. Milliseconds. */
+/** A master whose machine has not accepted the connection by then is given up. Milliseconds. */
+export const CONNECT_TIMEOUT_MS = 4_000;
+/** TCP probes a stream that has been idle for this long, and ends it about 10 s later if the master's machine is down. Milliseconds. */
+export const STREAM_KEEPALIVE_MS = 2_000;
+/** The timeout of a call to the master that serves our stream: it is there, and may be busy. Milliseconds. */
 export const CALL_TIMEOUT_MS = 60_000;
 /** Calls on their way; more wait. Each lasts until its commit, so that on a busy machine few at once would be few a second. */
 export const CALLS_AT_ONCE_MAX = 64;

@@ -22,6 +22,14 @@ export interface StoreLinkOptions {
   readonly outside: Outside;
   /** How long a question waits for a leader that answers it. Milliseconds. */
   readonly patienceMs: number;
+  /** Links that share it do not each have to find the leader, past masters whose machines are down. */
+  readonly route?: Route;
+}
+
+export interface Route {
+  leader?: string | undefined;
+  /** Index of the master to try while no leader is known. */
+  next: number;
 }
 
 export interface Question extends Pick<TransportRequest, "method" | "path" | "body" | "isStream" | "signal"> {
@@ -42,11 +50,11 @@ const PASSING: ReadonlySet<number> = new Set([307, 404, TOO_MANY_CALLS, 503]);
 
 export class StoreLink {
   readonly #options: StoreLinkOptions;
-  #leader: string | undefined;
-  #next = 0;
+  readonly #route: Route;
 
   constructor(options: StoreLinkOptions) {
     this.#options = options;
+    this.#route = options.route ?? { next: 0 };
   }
 
   /**
@@ -93,7 +101,7 @@ export class StoreLink {
 
   async #attempt({ isLong = false, ...question }: Question): Promise<Attempt> {
     const { masters, headers, transport, outside } = this.#options;
-    const master = this.#leader ?? masters[this.#next++ % masters.length] ?? "";
+    const master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
     const type = question.body === undefined ? {} : { "Content-Type": "application/json" };
     const patienceMs = isLong ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
     try {
@@ -104,7 +112,7 @@ export class StoreLink {
         patienceMs,
       });
       if (!PASSING.has(answer.status)) {
-        this.#leader = master;
+        this.#route.leader = master;
         return { answer };
       }
       const leader = leaderOf(answer);
@@ -123,6 +131,6 @@ export class StoreLink {
 
   /** Others may have found another leader meanwhile. */
   #lost(master: string, next: string | undefined): void {
-    if (this.#leader === undefined || this.#leader === master) this.#leader = next;
+    if (this.#route.leader === undefined || this.#route.leader === master) this.#route.leader = next;
   }
 }

@@ -17,6 +17,7 @@ export function askMastersBy(outside: Outside, masters: readonly string[], own: 
     trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
   );
   const withOwnName = outside.connect(trust);
+  const route = { next: 0 };
   return async ({ authorization, certificate }, words) => {
     const headers: Readonly<Record<string, string>> =
       certificate !== undefined
@@ -25,7 +26,14 @@ export function askMastersBy(outside: Outside, masters: readonly string[], own: 
           ? {}
           : { Authorization: authorization };
     const transport = certificate === undefined ? plain : withOwnName;
-    const link = new StoreLink({ masters, headers, transport, outside, patienceMs: VERDICT_TIMEOUT_MS });
+    const link = new StoreLink({
+      masters,
+      headers,
+      transport,
+      outside,
+      patienceMs: VERDICT_TIMEOUT_MS,
+      route,
+    });
     try {
       const body = JSON.stringify({ words, as: certificate });
       const { status, text } = await link.askText({ method: "POST", path: PATH, body });
