@@ -44,7 +44,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: ({ client, faultEveryMs }) => client.payloadBytes.high > 20 && often(faultEveryMs["power-lost"]),
-    seed: 23,
+    seed: 29,
     ticks: 3_000,
   },
   {
@@ -59,7 +59,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: ({ client, faultEveryMs }) => client.payloadBytes.high > 20 && often(faultEveryMs["power-lost"]),
-    seed: 23,
+    seed: 29,
     ticks: 3_000,
   },
   {

@@ -16,7 +16,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ struckVoters, faultEveryMs: { isolated, split, killed } }) =>
       struckVoters > 0 && often(isolated, split, killed),
-    seed: 9,
+    seed: 16,
     ticks: 3_000,
   },
   {
@@ -33,7 +33,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ struckVoters, faultEveryMs: { isolated, split, killed } }) =>
       struckVoters > 0 && often(isolated, split, killed),
-    seed: 14,
+    seed: 16,
     ticks: 3_000,
   },
   {
@@ -116,7 +116,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ cutMs, disk, faultEveryMs: { isolated, split } }) =>
       cutMs.high <= 500 && disk.syncLatencyMs.high >= 60 && often(isolated, split),
-    seed: 6_664,
+    seed: 17831,
     ticks: 500,
   },
   {
@@ -132,7 +132,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ atLeader, cutMs, faultEveryMs: { isolated, split } }) =>
       atLeader > 0 && cutMs.high >= 3_000 && often(isolated, split),
-    seed: 9,
+    seed: 467,
     ticks: 2_000,
   },
   {

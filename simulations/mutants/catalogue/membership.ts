@@ -18,7 +18,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: changesOften,
-    seed: 25,
+    seed: 32,
     ticks: 3_000,
   },
   {
@@ -47,7 +47,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       cutMs.high >= 3_000 &&
       faultEveryMs["member-removed"] === 700 &&
       often(faultEveryMs.isolated, faultEveryMs.split),
-    seed: 131,
+    seed: 326,
     ticks: 3_000,
   },
   {
@@ -68,7 +68,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       disk.syncLatencyMs.high <= 10 &&
       latencyUs.high <= 10_000 &&
       often(faultEveryMs.transfer),
-    seed: 2_285,
+    seed: 23536,
     ticks: 1_000,
   },
   {
@@ -88,7 +88,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: (options) => options.raft.leaseReads === true && showsStaleReads(options),
-    seed: 7_327,
+    seed: 8318,
     ticks: 1_000,
   },
   {
@@ -148,7 +148,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: ({ members, faultEveryMs }) => members === 3 && often(faultEveryMs["member-removed"]),
-    seed: 1_073,
+    seed: 1714,
     ticks: 1_000,
   },
 ];

@@ -39,7 +39,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: ({ coups, client }) => coups > 0 && client.thinkMs.high <= 100,
-    seed: 21,
+    seed: 68,
     ticks: 3_000,
   },
   {
@@ -125,7 +125,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ faultEveryMs }) =>
       often(faultEveryMs["connection-broken"]) || often(faultEveryMs["path-slow"]),
-    seed: 178,
+    seed: 406,
     ticks: 3_000,
   },
   {
@@ -162,7 +162,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ snapshotEvery, raft, atLeader, faultEveryMs: { isolated, split } }) =>
       snapshotEvery <= 50 && raft.trailingEntriesMax === 0 && atLeader > 0 && often(isolated, split),
-    seed: 3_385,
+    seed: 6292,
     ticks: 1_500,
   },
   {

@@ -13,7 +13,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "cluster",
-    seed: 1,
+    seed: 4,
     ticks: 1_500,
   },
   {
