@@ -6,7 +6,6 @@ import { pushAll } from "../kernel/lists.ts";
 import type { LogPoint } from "../log/index.ts";
 import { LogDamage, openSnapshot, readHardStateFile } from "../log/index.ts";
 import type { Entry } from "../state/codec.ts";
-import { isOfThisFormat } from "../state/migrations/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { digest } from "../state/snapshot.ts";
 import {
@@ -106,7 +105,7 @@ async function surveyOf(dataDirectory: string): Promise<Survey> {
       if (record.kind !== "entry") continue;
       lastIndex = record.entry.index;
       for (const event of readable(record)?.events ?? [])
-        if (event.kind === "DigestRecorded" && isOfThisFormat(event.digest))
+        if (event.kind === "DigestRecorded")
           digests.set(event.index, event.digest);
     }
   } catch (error) {

@@ -20,16 +20,15 @@ export class LogDamage extends Error {
   }
 }
 
-/** Not damaged but written by a newer version of the program; never repaired. */
-export class LogTooNew extends LogDamage {
-  constructor(file: string, version: number) {
-    super(
-      file,
-      8,
-      `it has format version ${version}`,
-      "Start the newer version of the program that wrote it",
-    );
-    this.name = "LogTooNew";
+/** The file is intact, but this program cannot read its format version. Log repair never touches such a file. */
+export class UnsupportedLogFormat extends LogDamage {
+  constructor(file: string, version: number, supported: number) {
+    const advice =
+      version > supported
+        ? "Start the newer version of the program that wrote it"
+        : "It was written by a development build and cannot be upgraded; start with an empty data directory";
+    super(file, 8, `it has format version ${version}`, advice);
+    this.name = "UnsupportedLogFormat";
   }
 }
 

@@ -7,9 +7,8 @@ import { crc32c } from "./crc32c.ts";
 import { MEMBER_ID_UNITS_MAX } from "./limits.ts";
 import type { HardState } from "./types.ts";
 
-/** Written. Version 1 had no flags beside the hard state; it is read for ever. */
+/** The only supported version. Version 1 was never released. */
 export const SEGMENT_FORMAT_VERSION = 2;
-const OLDEST_SEGMENT_VERSION = 1;
 /** The unit in which a disk may keep or lose an unsynced write. Batches begin at a multiple of it. */
 export const SECTOR_BYTES = 512;
 export const BATCH_HEADER_BYTES = 32;
@@ -116,7 +115,7 @@ export function encodeSegmentHeader(view: DataView, header: Omit<SegmentHeader, 
 
 export type DecodedSegmentHeader =
   | { readonly kind: "header"; readonly header: SegmentHeader }
-  | { readonly kind: "newer"; readonly version: number }
+  | { readonly kind: "unsupported"; readonly version: number }
   | { readonly kind: "bad"; readonly why: string };
 
 /** @param bytes a segment of at least one sector */
@@ -127,8 +126,8 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
   if (crc32c(bytes, 0, SECTOR_BYTES - 4) !== view.getUint32(SECTOR_BYTES - 4, true))
     return { kind: "bad", why: "the checksum of the segment's header does not match" };
   const version = view.getUint32(8, true);
-  if (version > SEGMENT_FORMAT_VERSION) return { kind: "newer", version };
-  if (version < OLDEST_SEGMENT_VERSION) return { kind: "bad", why: `there is no format version ${version}` };
+  if (version === 0) return { kind: "bad", why: "there is no format version 0" };
+  if (version !== SEGMENT_FORMAT_VERSION) return { kind: "unsupported", version };
   const header: SegmentHeader = {
     version,
     sequence: getUint53(view, 16),
@@ -205,11 +204,11 @@ export function encodeHardStateRecord(view: DataView, offset: number, state: Har
   return bytes + 20;
 }
 
-/** Only for bytes whose checksum was found right. Records of version 1 end before the flags, older ones of 2 after them. */
+/** Only for bytes whose checksum was found right. Records written by early builds end before `lostEnd`. */
 export function decodeHardStateRecord(view: DataView, offset: number, bytes: number): HardState {
   const units = view.getUint32(offset + 8, true);
   const end = 12 + (units === NO_VOTE ? 0 : 2 * units);
-  const flags = bytes >= end + 4 ? view.getUint32(offset + end, true) : 0;
+  const flags = view.getUint32(offset + end, true);
   return decodeHardState(view, offset, flags, bytes >= end + 20 ? offset + end + 4 : undefined);
 }
 

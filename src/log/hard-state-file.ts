@@ -4,7 +4,7 @@
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
-import { LogTooNew } from "./errors.ts";
+import { UnsupportedLogFormat } from "./errors.ts";
 import {
   decodeHardState,
   encodeHardState,
@@ -54,7 +54,7 @@ export function hardStatePath(directory: string): string {
   return `${directory}/${HARD_STATE_FILE_NAME}`;
 }
 
-/** What the file says; nothing if there is none. A slot that cannot be read is none. Changes nothing. Rejects with LogTooNew. */
+/** What the file says; nothing if there is none. A slot that cannot be read is none. Changes nothing. Rejects with UnsupportedLogFormat. */
 export async function readHardStateFile(disk: Disk, directory: string): Promise<FoundHardState> {
   const path = hardStatePath(directory);
   const bytes = (await salvage(disk, path))?.bytes;
@@ -149,7 +149,7 @@ function decodeSlot(path: string, file: Uint8Array, at: number): HardStateSlot |
   if (view.getUint32(0, true) !== MAGIC_LOW || view.getUint32(4, true) !== MAGIC_HIGH) return undefined;
   if (view.getUint32(SECTOR_BYTES - 4, true) !== crc32c(bytes, 0, SECTOR_BYTES - 4)) return undefined;
   const version = view.getUint32(8, true);
-  if (version > SLOT_VERSION) throw new LogTooNew(path, version);
+  if (version > SLOT_VERSION) throw new UnsupportedLogFormat(path, version, SLOT_VERSION);
   if (version !== SLOT_VERSION) return undefined;
   return {
     number: getUint53(view, 16),

@@ -175,9 +175,7 @@ async function start(
   const { segments, position, end } = recovered;
   const sequence = segments.at(-1)?.sequence;
   await hardStateFile.writeBoth(hardState, sequence === undefined ? NO_END : { sequence, offset: end });
-  if (recovered.isOldFormat) await file?.close();
-  const current = recovered.isOldFormat ? undefined : file;
-  const writer = new SegmentWriter(place, { ...recovered, hardState, hardStateFile, file: current });
+  const writer = new SegmentWriter(place, { ...recovered, hardState, hardStateFile, file });
   const dropped = conflicting(newest, recovered);
   // Proves to the next start that all before it was durable.
   const isSame = isSameHardState(hardState, recovered.hardState);

@@ -3,9 +3,9 @@ import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import type { ArchivedFile } from "./archive-store.ts";
 import { listArchive, readArchived } from "./archive-store.ts";
-import { LogDamage, LogTooNew } from "./errors.ts";
+import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import type { SegmentHeader } from "./format.ts";
-import { decodeSegmentHeader, isZero, SECTOR_BYTES } from "./format.ts";
+import { decodeSegmentHeader, SEGMENT_FORMAT_VERSION, isZero, SECTOR_BYTES } from "./format.ts";
 import type { Compressor } from "./packed.ts";
 import type { Segment } from "./recovery.ts";
 import { listSegments } from "./recovery.ts";
@@ -127,7 +127,7 @@ async function* readArchivedSegment(
     yield* continuity.check(file.path, file.order, read);
     yield* read.records;
   } catch (error) {
-    if (!(error instanceof LogDamage) || error instanceof LogTooNew) throw error;
+    if (!(error instanceof LogDamage) || error instanceof UnsupportedLogFormat) throw error;
     yield { kind: "damage", file: error.file, offset: error.offset, why: error.why };
   }
 }
@@ -238,7 +238,7 @@ function readSegment(
       ? { records: [], goOn: false, chain: undefined }
       : damage([], file, 0, "it has no header");
   const decoded = decodeSegmentHeader(bytes);
-  if (decoded.kind === "newer") throw new LogTooNew(file, decoded.version);
+  if (decoded.kind === "unsupported") throw new UnsupportedLogFormat(file, decoded.version, SEGMENT_FORMAT_VERSION);
   if (decoded.kind === "bad") return damage([], file, 0, decoded.why);
   const { header } = decoded;
   const records: LogRecord[] = [{ kind: "segment", file, header, bytes: bytes.length, isArchived }];

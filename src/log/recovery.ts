@@ -4,7 +4,7 @@
 import type { LogIndex } from "../kernel/ids.ts";
 import { asIndex, asTerm } from "../kernel/ids.ts";
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage, LogTooNew } from "./errors.ts";
+import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import type { SegmentHeader } from "./format.ts";
 import {
   decodeSegmentHeader,
@@ -46,8 +46,6 @@ export interface Recovered {
   readonly commit: LogIndex;
   /** False if damage may have taken the newest record of it. */
   readonly isHardStateKnown: boolean;
-  /** The newest segment has an older format: nothing more is written to it. */
-  readonly isOldFormat: boolean;
   readonly position: Position;
   readonly entries: LogEntry[];
   /** The newest segment, if it was never begun durably: to be removed. */
@@ -145,7 +143,6 @@ class Recovery implements RecordVisitor {
   #unborn: string | undefined;
   #damage: SegmentDamage | undefined;
   #isHardStateKnown = true;
-  #version: number = SEGMENT_FORMAT_VERSION;
   #path = "";
   #maxIndex = 0;
   #lastSequence: number;
@@ -173,7 +170,6 @@ class Recovery implements RecordVisitor {
     this.#segments.push(segment);
     this.#chain = end.chain;
     this.#end = end.offset;
-    this.#version = header.version;
     this.#fileBytes = fileBytes;
     this.#lastWrite = { offset: end.lastBatch, bytes: bytes.subarray(end.lastBatch, end.offset) };
     return end.stop === undefined ? undefined : this.#stopped(segment, bytes, end, isNewest);
@@ -204,7 +200,6 @@ class Recovery implements RecordVisitor {
       hardState: this.#hardState,
       commit: this.#commit,
       isHardStateKnown: this.#isHardStateKnown,
-      isOldFormat: this.#version < SEGMENT_FORMAT_VERSION,
       position: this.#position ?? new Position({ index: asIndex(0), term: asTerm(0) }),
       entries: this.#entries,
       unborn: this.#unborn,
@@ -246,7 +241,7 @@ class Recovery implements RecordVisitor {
     if (bytes.length < SECTOR_BYTES)
       return new LogDamage(segment.path, bytes.length, "it ends within its header");
     const decoded = decodeSegmentHeader(bytes);
-    if (decoded.kind === "newer") throw new LogTooNew(segment.path, decoded.version);
+    if (decoded.kind === "unsupported") throw new UnsupportedLogFormat(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
     if (decoded.kind === "bad") return new LogDamage(segment.path, 0, decoded.why);
     return this.#connect(segment, decoded.header);
   }

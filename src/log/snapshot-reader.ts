@@ -1,7 +1,7 @@
 // Reads a snapshot with one block in memory; every byte that is given out has been checked.
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
-import { LogDamage, LogTooNew } from "./errors.ts";
+import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import type { SnapshotHeader, SnapshotTrailer } from "./snapshot-format.ts";
 import {
   addToChecksum,
@@ -42,7 +42,7 @@ export class SnapshotReader {
       const size = await file.size();
       const header = decodeSnapshotHeader(await file.read(0, SNAPSHOT_HEADER_BYTES));
       if (typeof header === "string") throw new LogDamage(path, 0, header);
-      if (header.version !== SNAPSHOT_VERSION) throw new LogTooNew(path, header.version);
+      if (header.version !== SNAPSHOT_VERSION) throw new UnsupportedLogFormat(path, header.version, SNAPSHOT_VERSION);
       const trailerAt = Math.max(0, size - TRAILER_BYTES);
       const trailer = decodeTrailer(await file.read(trailerAt, TRAILER_BYTES));
       if (typeof trailer === "string") throw new LogDamage(path, trailerAt, trailer);

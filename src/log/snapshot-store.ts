@@ -1,6 +1,6 @@
 // The snapshots of a folder: which are there, which is the newest good one, how many are kept.
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage, LogTooNew } from "./errors.ts";
+import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import { isMediumError } from "./salvage.ts";
 import { parseSnapshotName, SNAPSHOT_SUFFIX, snapshotName, TEMPORARY_SUFFIX } from "./snapshot-format.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
@@ -78,7 +78,7 @@ async function checkSnapshot(
     if (reader.meta.index === point.index && reader.meta.term === point.term) return reader.meta;
     return new LogDamage(path, 16, "its header does not agree with its name");
   } catch (error) {
-    if (error instanceof LogDamage && !(error instanceof LogTooNew)) return error;
+    if (error instanceof LogDamage && !(error instanceof UnsupportedLogFormat)) return error;
     if (isMediumError(error)) return new LogDamage(path, 0, `it cannot be read: ${error.message}`);
     throw error;
   }

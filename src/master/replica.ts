@@ -10,7 +10,6 @@ import { beginWalk, type Walk } from "../state/checkpoint/walk.ts";
 import { type DecodeError, decodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
-import { isOfThisFormat } from "../state/migrations/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { createClusterState } from "../state/snapshot.ts";
 import { CheckpointSchedule } from "./checkpoint-schedule.ts";
@@ -103,7 +102,7 @@ export function createReplica(
 
   function compare(at: LogIndex, leaders: string): void {
     const own = ownDigests.get(at);
-    if (own !== undefined && own !== leaders && isOfThisFormat(leaders)) onDivergence(at, own, leaders);
+    if (own !== undefined && own !== leaders) onDivergence(at, own, leaders);
     ownDigests.delete(at);
   }
 

@@ -9,7 +9,7 @@ import { packValue, packValueAfter, unpackValue } from "./codec/packing.ts";
 import { eventsOfRows, isEncodedUpdate, rowsOf, type StatusRows } from "./codec/status-rows.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
-import { FORMAT_VERSION, migrate, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./migrations/index.ts";
+import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./migrations/index.ts";
 
 /** What one Raft entry holds. */
 export interface Entry {
@@ -22,7 +22,7 @@ export interface Entry {
 
 export type DecodeError =
   | { readonly kind: "malformed"; readonly message: string }
-  /** Written by a newer version of this program: that, or a newer one, is needed to read it. */
+  /** The format is newer or older than this program supports. */
   | {
       readonly kind: "unknown-format";
       readonly version: number;
@@ -149,7 +149,7 @@ function entryOf({ version, time, wall }: Times, events: readonly unknown[]): Re
 }
 
 /** The parts of a packed array after the version that it begins with. @param lengthOf the array, by the version */
-export function unpackVersioned(
+function unpackVersioned(
   bytes: Uint8Array,
   lengthOf: (version: number) => number,
 ): Result<{ readonly version: number; readonly parts: readonly unknown[] }, DecodeError> {
@@ -163,21 +163,28 @@ export function unpackVersioned(
   if (typeof version !== "number" || !Number.isSafeInteger(version) || version < 1) {
     return err(malformed("it does not begin with a format version"));
   }
-  if (version > FORMAT_VERSION) {
-    const message = `written in format ${version}; this program reads formats up to ${FORMAT_VERSION}`;
-    return err({ kind: "unknown-format", version, supported: FORMAT_VERSION, message });
-  }
+  const unsupported = validateFormat(version);
+  if (unsupported !== null) return err(unsupported);
   const length = lengthOf(version);
   if (parts.length !== length - 1) return err(malformed(`it has ${parts.length + 1} parts, not ${length}`));
   return ok({ version, parts });
+}
+
+/** Returns null if this program can read the format. */
+export function validateFormat(version: number): DecodeError | null {
+  if (version >= OLDEST_FORMAT_WRITTEN && version <= FORMAT_VERSION) return null;
+  const message =
+    version > FORMAT_VERSION
+      ? `written in format ${version}; this program reads formats up to ${FORMAT_VERSION}`
+      : `written in format ${version} by a development build; this program reads formats ${OLDEST_FORMAT_WRITTEN} to ${FORMAT_VERSION}`;
+  return { kind: "unknown-format", version, supported: FORMAT_VERSION, message };
 }
 
 export function malformed(message: string): DecodeError {
   return { kind: "malformed", message };
 }
 
-function decodeEvent(raw: unknown, version: number): Result<Event, DecodeError> {
-  const event = version >= OLDEST_FORMAT_WRITTEN ? raw : migrate(raw, "event", version);
+function decodeEvent(event: unknown, version: number): Result<Event, DecodeError> {
   const kind = typeof event === "object" && event !== null && "kind" in event ? event.kind : undefined;
   if (typeof kind !== "string") return err(malformed("an event has no kind"));
   if (Object.hasOwn(EVENT_KINDS, kind)) return ok(event as Event);

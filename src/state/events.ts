@@ -1,6 +1,6 @@
 // What has happened: the log's content. Every event is a fact in the past tense and says all that `evolve` needs, so
 // that settings and clocks of the day are never asked again: deadlines stand in the events that set them. A new kind or
-// a changed field needs a new format version and a migration (codec.ts, migrations/).
+// a changed field needs a new format version (codec.ts).
 
 import type { Resources } from "../allocator/resources.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";

@@ -1,12 +1,11 @@
-// A snapshot read as it comes in, chunk by chunk, so that no more than the state and a chunk need be in memory, and so
-// that the caller may do other things in between. Snapshots of format 1 are one packed value: they are gathered first.
+// Decodes a snapshot one chunk at a time, so that only the state and one chunk are in memory and the caller can do other
+// work between chunks.
+import { asWallMillis } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { unpackValue } from "../codec/packing.ts";
-import { type DecodeError, malformed, unpackVersioned } from "../codec.ts";
-import { createClusterState } from "../initial-state.ts";
-import { FORMAT_VERSION, migrate, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "../migrations/index.ts";
+import { type DecodeError, malformed, validateFormat } from "../codec.ts";
+import { WALL_TIME_SINCE } from "../migrations/index.ts";
 import type { ClusterState } from "../model.ts";
-import { noStores } from "../stores.ts";
 import { createDraft } from "./draft.ts";
 import { FRAMES_MARK, FrameSplitter, PREAMBLE_BYTES } from "./frames.ts";
 import { addUnit } from "./restore.ts";
@@ -23,22 +22,17 @@ export interface SnapshotDecoder {
 export function createSnapshotDecoder(): SnapshotDecoder {
   const splitter = new FrameSplitter();
   const draft = createDraft();
-  let kind: "unknown" | "frames" | "one value" = "unknown";
-  let version = 0;
+  let version: number | null = null;
   let ended = false;
 
   function begin(): Result<boolean, DecodeError> {
-    const first = splitter.peek(1);
-    if (first === null) return ok(false);
-    if (first[0] !== FRAMES_MARK) {
-      kind = "one value";
-      return ok(false);
-    }
     const preamble = splitter.take(PREAMBLE_BYTES);
     if (preamble === null) return ok(false);
-    version = new DataView(preamble.buffer, preamble.byteOffset).getUint32(1, true);
-    if (version > FORMAT_VERSION) return err(tooNew(version));
-    kind = "frames";
+    if (preamble[0] !== FRAMES_MARK) return err(malformed("the data is not a snapshot in a supported format"));
+    const format = new DataView(preamble.buffer, preamble.byteOffset).getUint32(1, true);
+    const unsupported = validateFormat(format);
+    if (unsupported !== null) return err(unsupported);
+    version = format;
     return ok(true);
   }
 
@@ -69,54 +63,17 @@ export function createSnapshotDecoder(): SnapshotDecoder {
 
   return {
     push: (piece) => splitter.push(piece),
-    step() {
-      if (kind === "unknown") return begin();
-      return kind === "frames" ? nextFrame() : ok(false);
-    },
+    step: () => (version === null ? begin() : nextFrame()),
     end() {
-      if (kind === "frames") {
-        const whole = ended && draft.headSeen && splitter.length() === 0;
-        if (!whole) return err(malformed("the snapshot is cut short"));
-        return ok(withFormat(migrate(draft.state, "state", version), version));
+      if (version === null || !ended || !draft.headSeen || splitter.length() > 0) {
+        return err(malformed("the snapshot is cut short"));
       }
-      return decodeOneValue(splitter.peek(splitter.length()) ?? new Uint8Array());
+      return ok(withFormat(draft.state, version));
     },
   };
 }
 
-/** Format 1. */
-function decodeOneValue(bytes: Uint8Array): Result<ClusterState, DecodeError> {
-  const unpacked = unpackVersioned(bytes, () => 2);
-  if (!unpacked.ok) return unpacked;
-  const { version, parts } = unpacked.value;
-  // Of what no format knew to which such a snapshot is lifted there was nothing.
-  const later = {
-    ...{ tokens: new Map(), certificates: new Map(), revokedCertificates: new Map() },
-    ...{ orders: [], stores: noStores() },
-  };
-  const state = { ...later, ...withFormat(migrate(parts[0], "state", version), version) };
-  if (!hasShapeOfState(state)) return err(malformed("it does not hold a cluster's state"));
-  return ok(state);
-}
-
-/** Which format was in force does not stand in the state itself; and before there was a wall time, one time was both. */
-function withFormat(state: unknown, version: number): ClusterState {
-  const known = state as ClusterState;
-  const wall = version < WALL_TIME_SINCE ? known?.time : known.wall;
-  return { ...known, wall: wall as ClusterState["wall"], format: Math.max(version, OLDEST_FORMAT_WRITTEN) };
-}
-
-function tooNew(version: number): DecodeError {
-  const message = `written in format ${version}; this program reads formats up to ${FORMAT_VERSION}`;
-  return { kind: "unknown-format", version, supported: FORMAT_VERSION, message };
-}
-
-/** Enough to tell a state from other data; its content is vouched for by the checksum of the file it came in. */
-function hasShapeOfState(value: unknown): value is ClusterState {
-  if (typeof value !== "object" || value === null) return false;
-  const wanted = Object.entries(createClusterState());
-  const found = new Map<string, unknown>(Object.entries(value));
-  return wanted.every(
-    ([name, part]) => found.has(name) && part instanceof Map === found.get(name) instanceof Map,
-  );
+/** The format is stored in the preamble, not in the state. Formats without wall-clock time use cluster time for both. */
+function withFormat(state: ClusterState, format: number): ClusterState {
+  return { ...state, wall: format < WALL_TIME_SINCE ? asWallMillis(state.time) : state.wall, format };
 }

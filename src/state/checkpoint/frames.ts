@@ -4,7 +4,7 @@
 import { packValueAfter } from "../codec/packing.ts";
 import { joined } from "./joined.ts";
 
-/** The one byte that msgpack never uses: snapshots of format 1 were one packed value. */
+/** The only byte that msgpack never uses, so a snapshot cannot be mistaken for a packed value. */
 export const FRAMES_MARK = 0xc1;
 const LENGTH_BYTES = 4;
 export const PREAMBLE_BYTES = 1 + LENGTH_BYTES;

@@ -10,7 +10,7 @@ let folder = "";
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-export-"));
-  await cp(join(import.meta.dirname, "../../histories/v2"), join(folder, "data"), { recursive: true });
+  await cp(join(import.meta.dirname, "../../histories/v3"), join(folder, "data"), { recursive: true });
 });
 
 afterEach(() => rm(folder, { recursive: true }));

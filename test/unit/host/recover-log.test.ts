@@ -18,7 +18,7 @@ let folder = "";
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-recover-"));
-  await cp(join(import.meta.dirname, "../../histories/v2"), folder, { recursive: true });
+  await cp(join(import.meta.dirname, "../../histories/v3"), folder, { recursive: true });
 });
 
 afterEach(() => rm(folder, { recursive: true }));
@@ -56,7 +56,7 @@ async function reopened() {
 it("says what is there, and changes nothing by it", async () => {
   const before = await contentOf(join(folder, "log"));
   const survivor = await surveySurvivor(folder);
-  expect(survivor).toMatchObject({ lastIndex: 268, lastTerm: 3, damage: [] });
+  expect(survivor).toMatchObject({ lastIndex: 913, lastTerm: 3, damage: [] });
   expect(survivor.committedIndex).toBeGreaterThanOrEqual(151);
   expect(survivor.membership?.voters).toEqual(["m1", "m2"]);
   expect(survivor.frameworks).toBeGreaterThan(0);
@@ -68,11 +68,11 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   const before = await contentOf(join(folder, "log"));
   const old = (await surveySurvivor(folder)).membership?.groupId;
   const { index, term, groupId, backup } = await recoverAlone(folder, self, contact, seededRandom("recover"));
-  expect([index, term]).toEqual([269, 4]);
+  expect([index, term]).toEqual([914, 4]);
   expect(await contentOf(backup)).toEqual(before);
   const { hardState, last, membership } = await reopened();
   expect(hardState).toEqual({ term: 4, votedFor: self, healing: false });
-  expect([last?.index, last?.term]).toEqual([269, 4]);
+  expect([last?.index, last?.term]).toEqual([914, 4]);
   const nobody = { outgoing: [], learners: [] };
   expect(membership).toEqual({ voters: [self], ...nobody, contacts: { [self]: contact }, groupId });
   expect(groupId).toMatch(/^[0-9a-f]{32}$/);
@@ -89,7 +89,7 @@ it("goes on from what comes before damage, which it names first", async () => {
   await writeFile(path, bytes);
   const survivor = await surveySurvivor(folder);
   expect(survivor.damage).toEqual([expect.stringContaining(name)]);
-  expect(survivor.lastIndex).toBeLessThan(268);
+  expect(survivor.lastIndex).toBeLessThan(913);
   const { index, backup } = await recoverAlone(folder, self, contact, seededRandom("recover"));
   expect(index).toBe(survivor.lastIndex + 1);
   expect(Buffer.compare(await readFile(join(backup, name)), bytes)).toBe(0);
@@ -98,7 +98,7 @@ it("goes on from what comes before damage, which it names first", async () => {
 
 it("goes on from the snapshot before one that is damaged", async () => {
   const before = await surveySurvivor(folder);
-  const damaged = "000000000000010c-0000000000000003.snap";
+  const damaged = "0000000000000391-0000000000000003.snap";
   await writeFile(join(folder, "log", damaged), "no snapshot");
   const survivor = await surveySurvivor(folder);
   expect(survivor).toEqual({ ...before, damage: [expect.stringContaining(damaged)] });

@@ -16,7 +16,7 @@ let folder = "";
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-verify-"));
-  await cp(join(import.meta.dirname, "../../histories/v2"), folder, { recursive: true });
+  await cp(join(import.meta.dirname, "../../histories/v3"), folder, { recursive: true });
 });
 
 afterEach(() => rm(folder, { recursive: true }));

@@ -1,4 +1,4 @@
-// Logs of every format version that there ever was, as that version's own code wrote them (test/histories): they are
+// Logs of every released format version, as that version's own code wrote them (test/histories): they are
 // read, replayed and gone on with for ever, to the same states: nothing in expected.json is ever changed.
 import { cp, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -45,9 +45,9 @@ async function withCopy(version: string, action: (copy: string) => Promise<void>
 
 it("there is a history of every version of the log and of events", async () => {
   const all = await Promise.all(versions.map(expectedOf));
-  expect(all.map(({ logFormat }) => logFormat)).toEqual([1, 2, 2, 2, 2, 2, 2]);
+  expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2]);
   expect(new Set(all.map(({ eventFormat }) => eventFormat))).toEqual(
-    new Set(Array.from({ length: FORMAT_VERSION }, (_, at) => at + 1)),
+    new Set(Array.from({ length: FORMAT_VERSION - OLDEST_FORMAT_WRITTEN + 1 }, (_, at) => at + OLDEST_FORMAT_WRITTEN)),
   );
 });
 
@@ -81,7 +81,7 @@ describe.each(versions)("the history %s", (version) => {
     const found = await verifyLog(join(folder, version));
     expect(found.problems).toEqual([]);
     expect(found).toMatchObject({ firstIndex: 1, lastIndex: expected.lastIndex, statesCompared: 1 });
-    expect(found.digestsCompared).toBe(expected.eventFormat >= OLDEST_FORMAT_WRITTEN ? 1 : 0);
+    expect(found.digestsCompared).toBe(1);
   });
 
   it("is opened and gone on with", async () => {

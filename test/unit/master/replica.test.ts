@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { type Checkpoint, createReplica } from "../../../src/master/replica.ts";
-import { packValue } from "../../../src/state/codec/packing.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
@@ -99,16 +98,6 @@ test("a checkpoint that nobody wants any more is not compared, and another may b
   bytesOf(checkpoint);
   expect(told).toEqual([]);
   expect(replica.checkpoint().index).toBe(2);
-});
-
-test("a digest of an older format is not compared", () => {
-  const told: unknown[] = [];
-  const replica = createReplica(clock, (...facts) => void told.push(facts));
-  replica.applyEntry(asIndex(1), entry(founded));
-  replica.checkpoint();
-  replica.applyEntry(asIndex(2), packValue([1, time, [recorded(1, "of the bytes of format 1")]]));
-  expect(told).toEqual([]);
-  expect(replica.state().digests).toEqual([{ index: 1, digest: "1/of the bytes of format 1" }]);
 });
 
 test("the newest digest that no leader has recorded is known", () => {

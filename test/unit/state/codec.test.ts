@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from "vitest";
 import { asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
+import { preambleOf } from "../../../src/state/checkpoint/frames.ts";
 import { packValue } from "../../../src/state/codec/packing.ts";
 import { decodeEntry, type Entry, encodeEntry } from "../../../src/state/codec.ts";
-import { FORMAT_VERSION, type Migration, migrate } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import type { Opaque } from "../../../src/state/model.ts";
 import {
   createClusterState,
@@ -109,10 +110,10 @@ describe("an entry", () => {
     ["nothing", new Uint8Array()],
     ["a number", packValue(7)],
     ["no version", packValue(["x", 7, []])],
-    ["no time", packValue([1, "x", []])],
-    ["no events", packValue([1, 7, null])],
-    ["an event without kind", packValue([1, 7, [{}]])],
-    ["something more", packValue([1, 7, [], 1])],
+    ["no time", packValue([3, "x", []])],
+    ["no events", packValue([3, 7, null])],
+    ["an event without kind", packValue([3, 7, [{}]])],
+    ["something more", packValue([3, 7, [], 1])],
     ["half an entry", encodeEntry(new Cluster().log[0] ?? killOf({}), FORMAT_VERSION).slice(0, 20)],
   ])("that is %s is malformed", (_name, bytes) => {
     expect(decodeEntry(bytes)).toMatchObject({ ok: false, error: { kind: "malformed" } });
@@ -164,7 +165,7 @@ describe("a snapshot", () => {
   });
 
   it("of a newer format, or of something else, is refused", () => {
-    expect(decodeSnapshot(packValue([FORMAT_VERSION + 1, {}]))).toMatchObject({
+    expect(decodeSnapshot(preambleOf(FORMAT_VERSION + 1))).toMatchObject({
       error: { kind: "unknown-format" },
     });
     expect(decodeSnapshot(packValue([FORMAT_VERSION, { clusterId: null }]))).toMatchObject({
@@ -174,18 +175,9 @@ describe("a snapshot", () => {
   });
 });
 
-describe("migrations", () => {
-  const step = (from: number): Migration => ({
-    from,
-    reason: "test",
-    event: (event) => [...(event as number[]), from],
-    state: (state) => [...(state as number[]), -from],
-  });
-
-  it("run in order from the version that was written", () => {
-    const steps123 = [step(1), step(2), step(3)];
-    expect(migrate([], "event", 2, steps123)).toEqual([2, 3]);
-    expect(migrate([], "state", 1, steps123)).toEqual([-1, -2, -3]);
-    expect(migrate([], "event", 4, steps123)).toEqual([]);
-  });
+it.each([1, 2])("rejects entries and snapshots of the unreleased format %i", (version) => {
+  const message = `written in format ${version} by a development build; this program reads formats 3 to ${FORMAT_VERSION}`;
+  const error = { kind: "unknown-format", version, message };
+  expect(decodeEntry(packValue([version, 7, []]))).toMatchObject({ error });
+  expect(decodeSnapshot(preambleOf(version))).toMatchObject({ error });
 });

@@ -6,7 +6,6 @@ import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { decide } from "../../../src/state/decide.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
-import { migrate } from "../../../src/state/migrations/index.ts";
 import {
   DEFAULT_POLICY,
   type Policy,
@@ -197,10 +196,5 @@ describe("settings", () => {
   it("that nobody knows are an error, not a guess", () => {
     const event = { kind: "PolicyChanged", changes: { moonPhase: 1 } } as never;
     expect(() => stateAfter([event])).toThrow("unknown setting");
-  });
-
-  it.each([1, 2])("are the defaults in a state of format %i", (version) => {
-    const { policy: _none, ...old } = createClusterState();
-    expect(migrate(old, "state", version)).toMatchObject({ policy: DEFAULT_POLICY });
   });
 });
