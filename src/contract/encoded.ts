@@ -1,9 +1,10 @@
 // Messages in their encoded form, as the cluster carries them: made once where they come in, read where somebody looks.
 import { assert } from "../kernel/assert.ts";
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
 import { ok, type Result } from "../kernel/result.ts";
 import { decodeProtobuf, encodeProtobuf } from "./codec.ts";
 import { messageTypes } from "./message-types.ts";
+import type { MessageType } from "./schema.ts";
 import type { Resource, TaskInfo } from "./types.ts";
 
 export function encodedTaskInfo(info: TaskInfo): EncodedMessage {
@@ -11,15 +12,22 @@ export function encodedTaskInfo(info: TaskInfo): EncodedMessage {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1") as EncodedMessage;
 }
 
-/**
- * The TaskInfo that the cluster carries, with the role of its offers in each resource that names none. It is encoded,
- * or (from older logs, or with an executor) a message that has been filled in already.
- */
-export function taskInfoOf(wire: EncodedMessage | object, role: string): TaskInfo {
-  if (typeof wire !== "string") return wire as TaskInfo;
-  const info = readTaskInfo(wire as EncodedMessage, role);
+/** Decodes a stored TaskInfo. Resources without allocation_info are allocated to `role`. */
+export function taskInfoOf(wire: StoredTaskInfo, role: string): TaskInfo {
+  if (typeof wire !== "string") return wire as unknown as TaskInfo;
+  const info = readTaskInfo(wire, role);
   assert(info.ok, "an encoded TaskInfo cannot be read", { role });
   return info.value;
+}
+
+/** Decodes a stored TaskInfo or TaskStatus without filling anything in. Returns null if it is corrupt. */
+export function decodeStored<Message>(
+  type: MessageType<Message>,
+  wire: EncodedMessage | object,
+): Message | null {
+  if (typeof wire !== "string") return wire as Message;
+  const decoded = decodeProtobuf(type, Buffer.from(wire, "latin1"));
+  return decoded.ok ? decoded.value : null;
 }
 
 /** The same of one that comes from outside. */

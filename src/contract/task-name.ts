@@ -1,14 +1,13 @@
 // Whether a task that the cluster carries has a name, without reading all of its TaskInfo: there may be many to look at.
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { StoredTaskInfo } from "../kernel/encoded.ts";
 
 /** Field 1, a text. Whoever encodes a message writes its fields in their order. */
 const NAME_TAG = 0x0a;
 
-/** For TaskInfos as `taskInfoOf` takes them. */
-export function isTaskCalled(name: string): (wire: EncodedMessage | object) => boolean {
+export function isTaskCalled(name: string): (wire: StoredTaskInfo) => boolean {
   const bytes = Buffer.from(name, "utf8");
   const begin = Buffer.concat([Buffer.from([NAME_TAG, ...varint(bytes.length)]), bytes]).toString("latin1");
-  return (wire) => (typeof wire === "string" ? wire.startsWith(begin) : Reflect.get(wire, "name") === name);
+  return (wire) => (typeof wire === "string" ? wire.startsWith(begin) : wire.name === name);
 }
 
 function varint(value: number): number[] {

@@ -105,8 +105,7 @@ async function surveyOf(dataDirectory: string): Promise<Survey> {
       if (record.kind !== "entry") continue;
       lastIndex = record.entry.index;
       for (const event of readable(record)?.events ?? [])
-        if (event.kind === "DigestRecorded")
-          digests.set(event.index, event.digest);
+        if (event.kind === "DigestRecorded") digests.set(event.index, event.digest);
     }
   } catch (error) {
     if (!(error instanceof LogDamage)) throw error;

@@ -7,6 +7,15 @@ declare const encoded: unique symbol;
 /** Protobuf, a character for each byte. */
 export type EncodedMessage = string & { readonly [encoded]: true };
 
+/**
+ * A task's TaskInfo as commands, events, the state and effects hold it. Only src/contract decodes it (`taskInfoOf`).
+ *
+ * It is encoded, except for a task with a custom executor: formats 3 to 7 store that TaskInfo as a plain object, with
+ * allocation_info and framework_id filled in. The state digest covers the object's bytes, including its key order, which a
+ * protobuf round trip would lose. Encoding it therefore needs a new log format.
+ */
+export type StoredTaskInfo = EncodedMessage | { readonly [field: string]: unknown };
+
 /** A call takes so many arguments on every platform. */
 const CHARACTERS_AT_ONCE = 8_192;
 

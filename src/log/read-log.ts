@@ -5,7 +5,7 @@ import type { ArchivedFile } from "./archive-store.ts";
 import { listArchive, readArchived } from "./archive-store.ts";
 import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import type { SegmentHeader } from "./format.ts";
-import { decodeSegmentHeader, SEGMENT_FORMAT_VERSION, isZero, SECTOR_BYTES } from "./format.ts";
+import { decodeSegmentHeader, isZero, SECTOR_BYTES, SEGMENT_FORMAT_VERSION } from "./format.ts";
 import type { Compressor } from "./packed.ts";
 import type { Segment } from "./recovery.ts";
 import { listSegments } from "./recovery.ts";
@@ -238,7 +238,8 @@ function readSegment(
       ? { records: [], goOn: false, chain: undefined }
       : damage([], file, 0, "it has no header");
   const decoded = decodeSegmentHeader(bytes);
-  if (decoded.kind === "unsupported") throw new UnsupportedLogFormat(file, decoded.version, SEGMENT_FORMAT_VERSION);
+  if (decoded.kind === "unsupported")
+    throw new UnsupportedLogFormat(file, decoded.version, SEGMENT_FORMAT_VERSION);
   if (decoded.kind === "bad") return damage([], file, 0, decoded.why);
   const { header } = decoded;
   const records: LogRecord[] = [{ kind: "segment", file, header, bytes: bytes.length, isArchived }];

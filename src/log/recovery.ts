@@ -241,7 +241,8 @@ class Recovery implements RecordVisitor {
     if (bytes.length < SECTOR_BYTES)
       return new LogDamage(segment.path, bytes.length, "it ends within its header");
     const decoded = decodeSegmentHeader(bytes);
-    if (decoded.kind === "unsupported") throw new UnsupportedLogFormat(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
+    if (decoded.kind === "unsupported")
+      throw new UnsupportedLogFormat(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
     if (decoded.kind === "bad") return new LogDamage(segment.path, 0, decoded.why);
     return this.#connect(segment, decoded.header);
   }

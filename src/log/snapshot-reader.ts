@@ -42,7 +42,8 @@ export class SnapshotReader {
       const size = await file.size();
       const header = decodeSnapshotHeader(await file.read(0, SNAPSHOT_HEADER_BYTES));
       if (typeof header === "string") throw new LogDamage(path, 0, header);
-      if (header.version !== SNAPSHOT_VERSION) throw new UnsupportedLogFormat(path, header.version, SNAPSHOT_VERSION);
+      if (header.version !== SNAPSHOT_VERSION)
+        throw new UnsupportedLogFormat(path, header.version, SNAPSHOT_VERSION);
       const trailerAt = Math.max(0, size - TRAILER_BYTES);
       const trailer = decodeTrailer(await file.read(trailerAt, TRAILER_BYTES));
       if (typeof trailer === "string") throw new LogDamage(path, trailerAt, trailer);

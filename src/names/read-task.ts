@@ -1,9 +1,7 @@
 // What names need of a task, read from its TaskInfo and its newest status.
-import { decodeProtobuf } from "../contract/codec.ts";
+import { decodeStored } from "../contract/encoded.ts";
 import { messageTypes } from "../contract/message-types.ts";
-import type { MessageType } from "../contract/schema.ts";
 import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../contract/types.ts";
-import type { EncodedMessage } from "../kernel/encoded.ts";
 import type { RunningTask } from "./changes.ts";
 import type { IpSource } from "./ip-sources.ts";
 import { labelOf } from "./labels.ts";
@@ -23,11 +21,11 @@ const SCOPE_LABEL = "network-scope";
 
 /** Null if it cannot be read, or nothing is left of its name. @param sources the first that has an address counts */
 export function readTask({ info, status }: RunningTask, sources: readonly IpSource[]): TaskFacts | null {
-  const task = messageOf(messageTypes.TaskInfo, info);
+  const task = decodeStored(messageTypes.TaskInfo, info);
   if (task === null) return null;
   const label = labelOf(task.discovery?.name || task.name) || labelOf(task.task_id.value);
   if (label === "") return null;
-  const told = status === null ? null : messageOf(messageTypes.TaskStatus, status);
+  const told = status === null ? null : decodeStored(messageTypes.TaskStatus, status);
   const ports = task.discovery?.ports?.ports ?? [];
   return {
     label,
@@ -36,12 +34,6 @@ export function readTask({ info, status }: RunningTask, sources: readonly IpSour
     agentPorts: heldPorts(task.resources ?? []),
     health: told?.healthy === false ? "unhealthy" : isUnproven(task, told) ? "unproven" : "well",
   };
-}
-
-function messageOf<Message>(type: MessageType<Message>, wire: EncodedMessage | object): Message | null {
-  if (typeof wire !== "string") return wire as Message;
-  const decoded = decodeProtobuf(type, Buffer.from(wire, "latin1"));
-  return decoded.ok ? decoded.value : null;
 }
 
 function isUnproven({ health_check }: TaskInfo, status: TaskStatus | null): boolean {

@@ -3,7 +3,7 @@
 
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
 import type {
   AgentId,
   ClusterId,
@@ -361,8 +361,7 @@ export interface TaskSpec {
   readonly poisonsOperation: boolean;
   /** What is wrong is that its framework may not do it. */
   readonly isForbidden?: true;
-  /** The TaskInfo as it came: encoded, or a message if it names an executor. */
-  readonly wire: Opaque | EncodedMessage;
+  readonly wire: StoredTaskInfo;
 }
 
 export interface RegisterAgent {

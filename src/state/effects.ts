@@ -1,7 +1,7 @@
 // What the leader does after an entry is committed: messages to frameworks, agents and operators, as data. An effect
 // holds copies of what it tells, for the state moves on before it is sent. Each is idempotent at its receiver or
 // carries an id, so that a new leader may issue it again. How it looks on the wire is the api's business.
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { StoredTaskInfo } from "../kernel/encoded.ts";
 import type {
   AgentId,
   ExecutorId,
@@ -111,7 +111,7 @@ export type AgentMessage =
       readonly kind: "run";
       readonly frameworkId: FrameworkId;
       readonly framework: FrameworkSpec;
-      readonly task: Opaque | EncodedMessage;
+      readonly task: StoredTaskInfo;
       /** To which the resources of an encoded TaskInfo are allocated. */
       readonly role: RoleName;
     }
@@ -123,7 +123,7 @@ export type AgentMessage =
       readonly executor: Opaque;
       /** The executor lives on the agent. */
       readonly joinsExecutor: boolean;
-      readonly tasks: readonly (Opaque | EncodedMessage)[];
+      readonly tasks: readonly StoredTaskInfo[];
       /** As in `run`. */
       readonly role: RoleName;
     }

@@ -3,7 +3,7 @@
 // a changed field needs a new format version (codec.ts).
 
 import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
 import type {
   AgentId,
   ClusterId,
@@ -454,8 +454,7 @@ export interface TaskLaunched {
   readonly agentId: AgentId;
   readonly role: RoleName;
   readonly resources: Resources;
-  /** The TaskInfo: encoded, as it came; or a message, with allocation_info (and executor) filled in. */
-  readonly wire: Opaque | EncodedMessage;
+  readonly wire: StoredTaskInfo;
   /** Null for a command task. `starts` when no executor of this id lives on the agent: its resources are charged too. */
   readonly executor: { readonly executorId: ExecutorId; readonly starts: StartedExecutor | null } | null;
 }

@@ -10,7 +10,7 @@ import type {
   RoleConstraints,
 } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
 import type {
   AgentId,
   ClusterId,
@@ -260,11 +260,8 @@ export interface Task {
   readonly group?: TaskGroup;
   readonly role: RoleName;
   readonly resources: Resources;
-  /**
-   * The TaskInfo: encoded, as it came, in a group without its executor; or a message, with allocation_info (and executor)
-   * filled in.
-   */
-  readonly wire: Opaque | EncodedMessage;
+  /** Omits the executor if the task is in a group. */
+  readonly wire: StoredTaskInfo;
   readonly launchedAt: Millis;
   /** The newest state known, which may be ahead of what the framework has been told. */
   state: TaskStateName;

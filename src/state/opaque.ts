@@ -1,4 +1,5 @@
 // The little that the state does with messages it does not interpret: filling in, and telling whether two are equal.
+import type { StoredTaskInfo } from "../kernel/encoded.ts";
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { Opaque } from "./model.ts";
 
@@ -9,8 +10,9 @@ export function withAllocation(wire: Opaque, role: RoleName): Opaque {
   return { ...wire, resources: resources.map((resource: unknown) => allocated(resource, role)) };
 }
 
-/** A TaskInfo as the agent gets it: allocation_info in every resource, framework_id in the executor. */
-export function filledTask(wire: Opaque, executor: Opaque | null, role: RoleName): Opaque {
+/** Fills in allocation_info and the executor. An encoded TaskInfo gets its allocation_info when it is decoded. */
+export function filledTask(wire: StoredTaskInfo, executor: Opaque | null, role: RoleName): StoredTaskInfo {
+  if (typeof wire === "string") return wire;
   const task = withAllocation(wire, role);
   return executor === null ? task : { ...task, executor };
 }

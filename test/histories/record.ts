@@ -1,6 +1,6 @@
 // Records a member's log for test/histories: a seeded life of a cluster with every kind of event in it, written by this
 // version of the program. Run for each new version of the log or event format until that is released, never again for an
-// old one: node scripts/node24.mjs test/histories/record.ts test/histories/v<N> <N>, and git add --force, for *.log is
+// old one: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, and git add --force, for *.log is
 // ignored. It looks for a life that has every kind of event in it.
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,18 +22,17 @@ import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster } from "../unit/state/cluster.ts";
 import { begin, take } from "../unit/state/random-commands.ts";
 
-const [, , target = "", version = "2"] = process.argv;
+const [, , target = ""] = process.argv;
 const STEPS = 1_500;
 /** The members of before are gone then. */
 const FORMAT_RAISED_AT = 60;
 const SNAPSHOT_AT = 150;
 const MEMBERSHIP_AT = 40;
 const TERM_CHANGE_AT = 180;
-const isFirst = version === "1";
 /** Raft's own, which the cluster's count does not know. */
-const ENTRIES_BEFORE_SNAPSHOT = isFirst ? 0 : 1;
+const ENTRIES_BEFORE_SNAPSHOT = 1;
 
-/** After the entry that adds a member; version 1 had no such entries. */
+/** After the entry that adds a member. */
 const GROWN = {
   voters: [asId<MemberId>("m1"), asId<MemberId>("m2")],
   outgoing: [],
@@ -210,10 +209,9 @@ async function write(folder: string): Promise<void> {
     entryBytesMax: 16 * 1024,
     preallocateBytes: 0,
   };
-  const archive = isFirst ? {} : { archive: { bytesMax: 1e9, ageMsMax: 1e15, compressor, clock } };
+  const archive = { archive: { bytesMax: 1e9, ageMsMax: 1e15, compressor, clock } };
   const { log } = await openLog({ disk, directory: "log", limits, ...archive });
   await log.append({ hardState: { term: asTerm(1), votedFor: asId("m1") } });
-  const membership = isFirst ? { voters: [asId("m1")], outgoing: [], learners: [] } : GROWN;
   let index = 0;
   const append = async (payload: Uint8Array, term: number): Promise<void> => {
     index += 1;
@@ -227,14 +225,12 @@ async function write(folder: string): Promise<void> {
     await append(encodeEntry(entry, format), term);
     if (at + 1 === snapshotAfter) {
       const point = { index: asIndex(index), term: asTerm(term) };
-      await log.writeSnapshot(point, [encodeMembership(membership as never), snapshot]);
+      await log.writeSnapshot(point, [encodeMembership(GROWN as never), snapshot]);
     }
-    if (at === MEMBERSHIP_AT && !isFirst) await addMember();
+    if (at === MEMBERSHIP_AT) await addMember();
   }
-  if (!isFirst) {
-    await log.compact(asIndex(snapshotAfter));
-    await log.archived();
-  }
+  await log.compact(asIndex(snapshotAfter));
+  await log.archived();
   await log.close();
 
   /** Entries of a leader that was not followed are replaced; the new one begins with a no-op. */

@@ -28,7 +28,8 @@ export function createSnapshotDecoder(): SnapshotDecoder {
   function begin(): Result<boolean, DecodeError> {
     const preamble = splitter.take(PREAMBLE_BYTES);
     if (preamble === null) return ok(false);
-    if (preamble[0] !== FRAMES_MARK) return err(malformed("the data is not a snapshot in a supported format"));
+    if (preamble[0] !== FRAMES_MARK)
+      return err(malformed("the data is not a snapshot in a supported format"));
     const format = new DataView(preamble.buffer, preamble.byteOffset).getUint32(1, true);
     const unsupported = validateFormat(format);
     if (unsupported !== null) return err(unsupported);

@@ -74,7 +74,7 @@ export function launchTask(launching: Launching, task: TaskSpec): TaskLaunched |
     agentId: launching.agentId,
     role,
     resources,
-    wire: typeof task.wire === "string" ? task.wire : filledTask(task.wire, executor, role),
+    wire: filledTask(task.wire, executor, role),
     executor: task.executor === null ? null : { executorId: task.executor.executorId, starts },
   };
 }

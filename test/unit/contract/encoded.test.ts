@@ -52,6 +52,7 @@ describe("a TaskInfo", () => {
 
   it("that has never been encoded is as it is", () => {
     const info = task("old");
-    expect(taskInfoOf(info, "dev")).toBe(info);
+    const stored = { ...info };
+    expect(taskInfoOf(stored, "dev")).toBe(stored);
   });
 });

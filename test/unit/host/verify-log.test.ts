@@ -63,7 +63,7 @@ it("finds a segment that lacks its end", async () => {
 async function append(event: Event): Promise<void> {
   const { log, hardState } = await openLog({ disk: createNodeDisk(folder), directory: "log" });
   const index = asIndex(log.lastIndex + 1);
-  const time = asMillis(2_000_000_000);
+  const time = asMillis(4_000_000_000);
   const payload = encodeEntry({ time, wall: asWallMillis(time), events: [event] }, OLDEST_FORMAT_WRITTEN);
   await log.append({ entries: [{ index, term: asTerm(hardState.term), payload }] });
   await log.close();

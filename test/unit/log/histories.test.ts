@@ -47,7 +47,12 @@ it("there is a history of every version of the log and of events", async () => {
   const all = await Promise.all(versions.map(expectedOf));
   expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2]);
   expect(new Set(all.map(({ eventFormat }) => eventFormat))).toEqual(
-    new Set(Array.from({ length: FORMAT_VERSION - OLDEST_FORMAT_WRITTEN + 1 }, (_, at) => at + OLDEST_FORMAT_WRITTEN)),
+    new Set(
+      Array.from(
+        { length: FORMAT_VERSION - OLDEST_FORMAT_WRITTEN + 1 },
+        (_, at) => at + OLDEST_FORMAT_WRITTEN,
+      ),
+    ),
   );
 });
 
