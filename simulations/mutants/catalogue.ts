@@ -16,6 +16,10 @@ export const MUTANTS: readonly Mutant[] = [
 
 export const IMPOSSIBLE: readonly Impossible[] = [
   {
+    bug: 7,
+    why: "There are no lease reads: a quorum confirms every read (ReadIndex).",
+  },
+  {
     bug: 8,
     why: "By appends: a follower that trusts the commit index of an append too far is not seen to, since rejections step over whole terms and a new leader's first append carries its no-op, so that no append is accepted in front of another leader's suffix. The receiver's check has a test of its own (test/unit/raft/classic-bugs.test.ts).",
   },

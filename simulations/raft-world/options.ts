@@ -205,9 +205,9 @@ function swarmRaft(random: Random, latencyUs: Range): Partial<RaftTuning> {
     messageBytesMax: pick(random, [1, 500, 1_048_576]),
     inflightMessagesMax: pick(random, [1, 4, 128]),
     uncommittedBytesMax: pick(random, [2_000, 20_000, 67_108_864]),
-    leaseReads: chance(random, 1 / 3),
-    clockDriftPpmMax: 50_000,
   };
+  // Unused draw. Removing it would change the options of every recorded seed.
+  chance(random, 1 / 3);
   // Where hardly anything is kept for those that lag, snapshots have to be sent.
   return tuning.trailingEntriesMax === 0 ? { ...tuning, laggardBytesMax: 0 } : tuning;
 }

@@ -9,7 +9,7 @@ import { findDisorder } from "../checkers/register-zones.ts";
 import { raftSwarm } from "./options.ts";
 import { type RaftRunResult, RaftWorld } from "./world.ts";
 
-/** Seeds with many kinds of fault: changes of membership, leases, slow disks, short segments, a disk rollback. */
+/** Seeds with many kinds of fault: changes of membership, slow disks, short segments, a disk rollback. */
 const FIXED_SEEDS = ["2", "9", "24", "40", "75", "973"];
 const FURTHER_RUNS = 5;
 const TICKS = 1_500;

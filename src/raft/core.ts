@@ -16,7 +16,6 @@ import {
   tieOwnVote,
 } from "./election/election.ts";
 import { noteLateness } from "./election/failure-detection.ts";
-import { dropLease } from "./election/lease.ts";
 import { becomeFollower, hasLiveLeader, hearGivenUp } from "./election/roles.ts";
 import { onTransfer } from "./election/transfer.ts";
 import { emptyOutput, type Input, type Output } from "./io.ts";
@@ -122,7 +121,6 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
       onLeaderGone(state, input.member);
       break;
     case "clock-skipped":
-      if (state.role.kind === "leader") dropLease(state.role);
       noteLateness(state, input.ticks);
       break;
     case "founded-elsewhere":
@@ -232,7 +230,7 @@ function onStale(state: RaftState, message: Message, out: Output): void {
   const leads =
     message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot-chunk";
   if (leads) hearGivenUp(state, to);
-  if (leads) out.messages.push({ kind: "heartbeat-reply", from, to, term, round: 0, promiseMs: 0 });
+  if (leads) out.messages.push({ kind: "heartbeat-reply", from, to, term, round: 0 });
 }
 
 /** The message is of the current term, or answers a pre-vote. */

@@ -37,7 +37,7 @@ export type Input =
   | { readonly kind: "unreachable"; readonly member: MemberId }
   /** A new connection to or from the member is open. Comes before any message is sent on it. */
   | { readonly kind: "connected"; readonly member: MemberId }
-  /** The process woke so many ticks late, and not all of them will be counted: no lease holds. */
+  /** The process woke so many ticks late, and not all of them will be counted. */
   | { readonly kind: "clock-skipped"; readonly ticks: number }
   /** The member's process is dead: its connection closed and nobody answers at its address. */
   | { readonly kind: "leader-gone"; readonly member: MemberId }

@@ -20,8 +20,6 @@ export const UNCOMMITTED_BYTES_MAX = 64 * MIB;
 export const SNAPSHOT_CHUNK_BYTES = 1 * MIB;
 /** Pieces of a snapshot sent to a follower and not yet acknowledged. */
 export const SNAPSHOT_WINDOW_CHUNKS = 4;
-/** By how much the clocks of two members may differ in speed, in parts per million, where reads go by lease. */
-export const CLOCK_DRIFT_PPM_MAX = 1000;
 /** Numbers that tell the starts of a healing member apart. */
 export const HEALING_NONCES = 2 ** 31;
 /** Entries kept in front of a snapshot so that a slow follower needs no snapshot. */
@@ -125,9 +123,6 @@ export interface RaftTuning {
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   readonly snapshotWindowChunks: number;
-  /** Serve linearizable reads from the leader's lease where it holds one. It trusts the clocks, so it is off by default. */
-  readonly leaseReads: boolean;
-  readonly clockDriftPpmMax: number;
   readonly trailingEntriesMax: number;
   readonly trailingBytesMax: number;
   readonly laggardBytesMax: number;
@@ -149,8 +144,6 @@ export const DEFAULT_TUNING: RaftTuning = {
   uncommittedBytesMax: UNCOMMITTED_BYTES_MAX,
   snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
   snapshotWindowChunks: SNAPSHOT_WINDOW_CHUNKS,
-  leaseReads: false,
-  clockDriftPpmMax: CLOCK_DRIFT_PPM_MAX,
   trailingEntriesMax: TRAILING_ENTRIES_MAX,
   trailingBytesMax: TRAILING_BYTES_MAX,
   laggardBytesMax: LAGGARD_BYTES_MAX,
@@ -176,20 +169,6 @@ export interface CoreTuning {
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   readonly snapshotWindowChunks: number;
-  readonly leaseReads: boolean;
-  readonly leaseTicks: number;
-  /** The shortest election timeout by the clock. */
-  readonly electionMinMs: number;
-}
-
-/**
- * Ticks that a lease lasts: the shortest election timeout, less the drift of the clocks, less what a member's count of
- * ticks may lag behind its clock (it catches up after the messages that waited, so to it a heartbeat seems older), less
- * one tick at each end for what a count leaves out.
- */
-export function leaseTicksOf(electionMinTicks: number, clockDriftPpmMax: number): number {
-  const sure = Math.floor((electionMinTicks * (1_000_000 - clockDriftPpmMax)) / 1_000_000);
-  return sure - CATCH_UP_TICKS_MAX - 2;
 }
 
 export function coreTuning(tuning: RaftTuning): CoreTuning {
@@ -200,10 +179,6 @@ export function coreTuning(tuning: RaftTuning): CoreTuning {
     electionMinMs: tuning.electionMinMs,
   });
   assert(tuning.electionMinMs < tuning.electionMaxMs, "election timeouts need a range to be drawn from");
-  const leaseTicks = leaseTicksOf(ticks(tuning.electionMinMs), tuning.clockDriftPpmMax);
-  assert(!tuning.leaseReads || leaseTicks > ticks(tuning.heartbeatMs), "a lease must outlast a heartbeat", {
-    leaseTicks,
-  });
   return {
     heartbeatTicks: ticks(tuning.heartbeatMs),
     electionMinTicks: ticks(tuning.electionMinMs),
@@ -220,8 +195,5 @@ export function coreTuning(tuning: RaftTuning): CoreTuning {
     uncommittedBytesMax: tuning.uncommittedBytesMax,
     snapshotChunkBytes: tuning.snapshotChunkBytes,
     snapshotWindowChunks: tuning.snapshotWindowChunks,
-    leaseReads: tuning.leaseReads,
-    leaseTicks,
-    electionMinMs: Math.floor(ticks(tuning.electionMinMs) * tuning.tickMs),
   };
 }

@@ -34,12 +34,6 @@ export interface Candidate {
   ownVoteAfter: number | null;
 }
 
-/** Which round left when. */
-export interface SentRound {
-  readonly round: number;
-  readonly at: number;
-}
-
 export interface Leader {
   readonly kind: "leader";
   readonly progress: Map<MemberId, Progress>;
@@ -56,14 +50,10 @@ export interface Leader {
   /** Reads that came before this term's no-op was committed. */
   earlyReads: number[];
   transfer: { readonly to: MemberId; elapsed: number } | null;
-  /** A transfer was begun in this term: the order may still arrive, so no lease holds. */
-  transferred: boolean;
   /** It is not in the committed configuration and has begun to hand over. */
   retiring: boolean;
   /** Members that asked for their healing, and the round that has to be answered before they are. */
   readonly heals: Map<MemberId, { readonly round: number; readonly nonce: number }>;
-  /** When the latest rounds left, oldest first; empty unless reads go by lease. */
-  sentRounds: SentRound[];
 }
 
 export type Role = Follower | PreCandidate | Candidate | Leader;
@@ -264,8 +254,7 @@ export function createState(options: CoreOptions): RaftState {
     lateness: { late: 0, at: 0 },
     patience: 0,
     givenUp: null,
-    // With leases, this member may have promised before its crash to support nobody else for a while.
-    leaderHeardAt: tuning.leaseReads ? 0 : Number.NEGATIVE_INFINITY,
+    leaderHeardAt: Number.NEGATIVE_INFINITY,
     goneTerm: null,
     durability: {
       durableIndex: end,

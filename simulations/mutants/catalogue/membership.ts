@@ -1,5 +1,5 @@
-// Bugs of membership changes and of leases.
-import { type Mutant, often, showsStaleReads } from "../mutant.ts";
+// Bugs of membership changes.
+import { type Mutant, often } from "../mutant.ts";
 
 type Likely = NonNullable<Mutant["likely"]>;
 
@@ -49,47 +49,6 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       often(faultEveryMs.isolated, faultEveryMs.split),
     seed: 326,
     ticks: 3_000,
-  },
-  {
-    id: "7a",
-    why: "A leader that has told another member to stand goes on reading by its lease.",
-    edits: [
-      {
-        file: "src/raft/election/lease.ts",
-        old: "!state.tuning.leaseReads || leader.transferred ||",
-        new: "!state.tuning.leaseReads ||",
-      },
-    ],
-    world: "raft",
-    likely: ({ raft, faultEveryMs, client, disk, latencyUs }) =>
-      raft.leaseReads === true &&
-      client.thinkMs.high <= 100 &&
-      client.clients >= 4 &&
-      disk.syncLatencyMs.high <= 10 &&
-      latencyUs.high <= 10_000 &&
-      often(faultEveryMs.transfer),
-    seed: 23536,
-    ticks: 1_000,
-  },
-  {
-    id: "7b",
-    why: "A lease lasts longer than the time for which followers support no other candidate.",
-    edits: [
-      {
-        file: "src/raft/election/lease.ts",
-        old: "state.now - newest.at < state.tuning.leaseTicks",
-        new: "state.now - newest.at < 3 * state.tuning.leaseTicks",
-      },
-      {
-        file: "src/raft/election/lease.ts",
-        old: "state.now - at <= state.tuning.leaseTicks",
-        new: "state.now - at <= 3 * state.tuning.leaseTicks",
-      },
-    ],
-    world: "raft",
-    likely: (options) => options.raft.leaseReads === true && showsStaleReads(options),
-    seed: 8318,
-    ticks: 1_000,
   },
   {
     id: "12a",

@@ -49,13 +49,13 @@ export function mayStand(state: RaftState): boolean {
 
 /**
  * The leader of this term is dead for certain, so there is no need to wait until it has been silent for long enough. Once
- * a term, and after a random delay; pre-vote decides as always. A lease that may still be trusted is waited out.
+ * a term, and after a random delay; pre-vote decides as always.
  */
 export function onLeaderGone(state: RaftState, member: MemberId): void {
   const { role, tuning } = state;
   if (role.kind !== "follower" || role.leader !== member) return;
   state.patience = 0;
-  if (state.goneTerm === state.term || tuning.leaseReads) return;
+  if (state.goneTerm === state.term) return;
   state.goneTerm = state.term;
   state.leaderHeardAt = Number.NEGATIVE_INFINITY;
   const soon = state.elapsed + 1 + below(state.random, tuning.heartbeatTicks);
@@ -148,8 +148,7 @@ export function onPreVoteReply(state: RaftState, message: PreVoteReply, out: Out
 /** The sender's term is ours by now. The same candidate may ask again and gets the same answer. */
 export function onVote(state: RaftState, message: Vote, out: Output): void {
   const free = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
-  const promised = state.tuning.leaseReads && !message.transfer && hasLiveLeader(state);
-  const open = (free || state.votedFor === message.from) && knowsItsEnd(state) && !promised;
+  const open = (free || state.votedFor === message.from) && knowsItsEnd(state);
   const granted = open && mayFollow(state, message);
   const reply: VoteReply = {
     kind: "vote-reply",
@@ -254,10 +253,8 @@ function becomeLeader(state: RaftState, out: Output): void {
     reads: [],
     earlyReads: [],
     transfer: null,
-    transferred: false,
     retiring: false,
     heals: new Map(),
-    sentRounds: [],
   };
   state.role = leader;
   adaptPatience(state);

@@ -10,8 +10,7 @@
 //
 // So at rest nothing is waited for in vain, and a leader whose process is dead is replaced at once at any time, because its
 // machine refuses connections (`onLeaderGone`); only one that hangs, or whose machine is dark, is noticed later where much
-// comes late. Leases (lease.ts) rest on the shortest timeout alone: a follower that waits longer keeps more than it has
-// promised. The check of the leader's quorum guards no promise: reads are confirmed by rounds or by a lease.
+// comes late.
 import { isAlone } from "../membership/membership.ts";
 import type { RaftState } from "../state.ts";
 

@@ -58,15 +58,13 @@ export function hearLeader(state: RaftState, leader: MemberId, out: Output): voi
 }
 
 /**
- * True while a leader is alive for all this member knows: then it supports no other candidate (section 6, end). Where reads
- * go by lease this is a promise to that leader, which no newer term and no restart takes back.
+ * True while a leader is alive for all this member knows: then it supports no other candidate (section 6, end).
  */
 export function hasLiveLeader(state: RaftState): boolean {
   if (state.role.kind === "leader") return true;
   const isLed = state.role.kind === "follower" && state.role.leader !== null;
   const patience = isLed ? state.patience : 0;
   const heard = state.now - state.leaderHeardAt < state.tuning.electionMinTicks + patience;
-  if (state.tuning.leaseReads) return heard;
   return heard && isLed;
 }
 

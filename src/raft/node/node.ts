@@ -110,7 +110,7 @@ class Node implements RaftNode {
     );
     this.reads = new ReadGatherer(
       (ids) => {
-        // So that after a pause no lease is older than it seems.
+        // Process overdue ticks first: one of them may make this leader step down.
         this.ticker.count();
         feed({ kind: "read-index", ids });
       },

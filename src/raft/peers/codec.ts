@@ -134,7 +134,8 @@ function writeBody(writer: FrameWriter, message: Message): void {
       writeWholes(writer, message.commit, message.round);
       break;
     case "heartbeat-reply":
-      writeWholes(writer, message.round, message.promiseMs);
+      // The second field is reserved and always 0.
+      writeWholes(writer, message.round, 0);
       break;
     case "snapshot-chunk":
       writeChunk(writer, message);
@@ -181,8 +182,11 @@ function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope
       return { kind, ...envelope, prevIndex: index(), hintIndex: index(), hintTerm: term() };
     case "heartbeat":
       return { kind, ...envelope, commit: index(), round: reader.whole() };
-    case "heartbeat-reply":
-      return { kind, ...envelope, round: reader.whole(), promiseMs: reader.whole() };
+    case "heartbeat-reply": {
+      const round = reader.whole();
+      reader.whole(); // Reserved.
+      return { kind, ...envelope, round };
+    }
     case "snapshot-chunk":
       return readChunk(reader, envelope);
     case "snapshot-progress":

@@ -2,7 +2,6 @@
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
 import { becomeCandidate, mayStand } from "../election/election.ts";
-import { promised } from "../election/lease.ts";
 import { abortReceive, hearLeader } from "../election/roles.ts";
 import type { Output } from "../io.ts";
 import { noteAppended } from "../membership/configurations.ts";
@@ -57,7 +56,6 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
     to: message.from,
     term: state.term,
     round: message.round,
-    promiseMs: promised(state),
   });
 }
 

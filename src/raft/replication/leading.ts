@@ -1,7 +1,6 @@
 // The leader's side of replication: what it concludes from answers and from silence (Raft paper, 5.3, 5.4.2).
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import { adaptPatience, noteSilence } from "../election/failure-detection.ts";
-import { beginRound, notePromise, noteRound } from "../election/lease.ts";
 import { becomeFollower } from "../election/roles.ts";
 import { completeTransfer, tickTransfer } from "../election/transfer.ts";
 import type { Output, ProposalOutcome } from "../io.ts";
@@ -51,7 +50,6 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
   const due = leader.heartbeatElapsed >= state.tuning.heartbeatTicks;
   if (due) leader.heartbeatElapsed = 0;
   if (due && state.lateness.late > 0) adaptPatience(state);
-  if (due && state.tuning.leaseReads) beginRound(state, leader);
   for (const [member, progress] of leader.progress) {
     if (due || progress.toldCommit < Math.min(state.commit, progress.confirmed)) {
       sendHeartbeat(state, leader, member, progress, out);
@@ -99,7 +97,6 @@ export function onHeartbeatReply(state: RaftState, message: HeartbeatReply, out:
   const { leader, progress } = heard;
   if (message.round > progress.round && message.round <= leader.round) progress.round = message.round;
   progress.answered = Math.max(progress.answered, progress.round);
-  notePromise(state, progress, message, out);
   answerReads(state, leader, out);
   answerHeals(state, leader, out);
   if (progress.mode.kind === "probe") progress.mode.paused = false;
@@ -139,7 +136,6 @@ export function flushRound(state: RaftState, out: Output): void {
   const leader = state.role;
   if (leader.kind !== "leader" || !leader.roundWanted) return;
   leader.roundWanted = false;
-  noteRound(state, leader);
   for (const [member, progress] of leader.progress) sendHeartbeat(state, leader, member, progress, out);
   answerReads(state, leader, out);
 }

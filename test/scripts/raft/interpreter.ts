@@ -19,9 +19,8 @@ type Command = (run: Interpreter, words: readonly string[]) => void;
 
 /** Words of a command after its name; members are given by number. */
 const COMMANDS: Readonly<Record<string, Command>> = {
-  /** cluster SIZE [BYTES OF AN APPEND] [lease] */
-  cluster: (run, [size, bytes, lease]) =>
-    run.begin(Number(size), { messageBytesMax: Number(bytes ?? 1_000_000), leaseReads: lease === "lease" }),
+  /** cluster SIZE [BYTES OF AN APPEND] */
+  cluster: (run, [size, bytes]) => run.begin(Number(size), { messageBytesMax: Number(bytes ?? 1_000_000) }),
   /** founders SIZE: as `cluster`, but no group has been founded yet */
   founders: (run, [size]) => run.begin(Number(size), {}, false),
   /** elsewhere MEMBER [BY]: BY is connected to the member and belongs to a group; without BY nobody is any more */
@@ -152,7 +151,7 @@ class Interpreter {
   }
 
   begin(size: number, wanted: Partial<CoreTuning>, founded = true): void {
-    const tuning = { snapshotWindowChunks: 2, leaseTicks: 5, ...wanted };
+    const tuning = { snapshotWindowChunks: 2, ...wanted };
     this.cluster = new CoreCluster(size, { tuning, founded });
     this.cluster.chunkBytes = 40;
     this.cluster.watch = (member, output) => this.said.push(...narrate(member, output));

@@ -102,7 +102,7 @@ function heartbeat(from: MemberId, to: MemberId, reply: "" | "-reply" = ""): Mes
   const envelope = { from, to, term: asTerm(1) };
   return reply === ""
     ? { kind: "heartbeat", ...envelope, commit: 0 as never, round: 0 }
-    : { kind: "heartbeat-reply", ...envelope, round: 0, promiseMs: 0 };
+    : { kind: "heartbeat-reply", ...envelope, round: 0 };
 }
 
 it("one that is no member is answered on the connection that it opened, and never dialled", async () => {

@@ -35,11 +35,11 @@ function compare(core: RaftState, most: number): number {
   return count;
 }
 
-function search(name: string, perils: Perils, lease: boolean): Record<string, number> {
+function search(name: string, perils: Perils): Record<string, number> {
   const passed: Record<string, number> = { follower: 0, precandidate: 0, candidate: 0, leader: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seededRandom(`${name} ${seed}`);
-    const tuning = { heartbeatTicks: 4, ...(lease ? { leaseReads: true, leaseTicks: 8 } : {}) };
+    const tuning = { heartbeatTicks: 4 };
     const cluster = new CoreCluster(pick(random, [1, 3, 5]), { seed: `${name} ${seed}`, tuning });
     cluster.autoPersist = false;
     const truth = new Truth(`${name} ${seed}`, cluster.membership);
@@ -57,12 +57,11 @@ function search(name: string, perils: Perils, lease: boolean): Record<string, nu
 
 describe("quiet ticks", () => {
   it.each([
-    ["usual", {}, false],
-    ["changes", { names: 7 }, false],
-    ["losses", { losses: true }, false],
-    ["lease", {}, true],
-  ] as const)("send nothing and change nothing but the count of ticks: %s", (name, perils, lease) => {
-    const passed = search(name, perils, lease);
+    ["usual", {}],
+    ["changes", { names: 7 }],
+    ["losses", { losses: true }],
+  ] as const)("send nothing and change nothing but the count of ticks: %s", (name, perils) => {
+    const passed = search(name, perils);
     expect(passed.follower).toBeGreaterThan(500);
     expect(passed.leader).toBeGreaterThan(20);
   });

@@ -20,10 +20,10 @@ interface Sum {
   reads: number;
 }
 
-function search(name: string, perils: Perils, lease = false): Sum {
+function search(name: string, perils: Perils): Sum {
   const sum: Sum = { committed: 0, leaders: 0, restores: 0, memberships: 0, healed: 0, reads: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const truth = run(`${name} ${seed}`, perils, lease);
+    const truth = run(`${name} ${seed}`, perils);
     sum.committed += truth.committed.size;
     sum.leaders += truth.leaders.size;
     sum.restores += truth.restores;
@@ -34,13 +34,11 @@ function search(name: string, perils: Perils, lease = false): Sum {
   return sum;
 }
 
-function run(name: string, perils: Perils, lease: boolean): Truth {
+function run(name: string, perils: Perils): Truth {
   const random = seededRandom(name);
   const size = pick(random, [3, 3, 5]);
   const tuning = { messageBytesMax: 120, inflightMessagesMax: 4, snapshotWindowChunks: 2 };
-  // The longest lease that is safe when all members tick together.
-  const reading = lease ? { leaseReads: true, leaseTicks: 8 } : {};
-  const cluster = new CoreCluster(size, { seed: name, tuning: { ...tuning, ...reading } });
+  const cluster = new CoreCluster(size, { seed: name, tuning });
   cluster.autoPersist = false;
   cluster.chunkBytes = 100;
   const truth = new Truth(name, cluster.membership);
@@ -86,8 +84,8 @@ describe("random schedules", () => {
     expect(sum.memberships).toBeGreaterThan(SEEDS);
   });
 
-  it("never serve an old read, by round or by lease", () => {
-    const sum = search("leases", { names: 6, losses: true, oneClock: true, partitions: true }, true);
+  it("never serve a stale read", () => {
+    const sum = search("reads", { names: 6, losses: true, oneClock: true, partitions: true });
     expect(sum.reads).toBeGreaterThan(SEEDS * 3);
   });
 });
