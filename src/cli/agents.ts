@@ -2,16 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { addressText } from "../kernel/address.ts";
+import { RejectedError } from "./client/http.ts";
+import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { invite, inviteSettings } from "./invite.ts";
-import {
-  leaderJson,
-  type OperatorFlags,
-  operatorOrder,
-  operatorSettings,
-  patienceOf,
-  Refused,
-  tellLeader,
-} from "./operator-client.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson, tell } from "./terminal.ts";
@@ -160,7 +154,7 @@ async function list(flags: OperatorFlags): Promise<void> {
 async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
   if ((state.unreachable_slaves ?? 0) === 0) return state;
   const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
-  const response = await leaderJson(path, patienceOf(flags)).catch((error: Error) => {
+  const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
     tell(`${state.unreachable_slaves} unreachable agents are not listed: ${error.message}`);
     return { rows: [] };
   });
@@ -219,9 +213,9 @@ async function order(
   which: string,
   more: object,
   flags: OperatorFlags,
-  repeatable: boolean,
+  idempotent: boolean,
 ): Promise<void> {
-  await carryOut(type, which, more, flags, repeatable);
+  await carryOut(type, which, more, flags, idempotent);
   await list(flags);
 }
 
@@ -230,14 +224,14 @@ async function carryOut(
   which: string,
   more: object,
   flags: OperatorFlags,
-  repeatable: boolean,
+  idempotent: boolean,
 ): Promise<string> {
   const id = idOf(which, await withUnreachable(await agentsState(flags), flags));
   const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...more } };
   try {
-    await operatorOrder(call, patienceOf(flags), { repeatable, look: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
   } catch (error) {
-    if (!(error instanceof Refused && error.message === "Unknown agent")) throw error;
+    if (!(error instanceof RejectedError && error.message === "Unknown agent")) throw error;
     throw new Error(`no agent is called "${which}"; see ${LOOK}`, { cause: error });
   }
   return id;
@@ -257,7 +251,7 @@ export function idOf(which: string, { slaves }: AgentsState): string {
 async function release(which: string, flags: OperatorFlags): Promise<void> {
   const id = idOf(which, await agentsState(flags));
   const query = new URLSearchParams({ agent: id });
-  await tellLeader(flags, "DELETE", `/tepui/v1/agent-holder?${query}`, undefined);
+  await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/agent-holder?${query}`);
   print(`${id} belongs to whoever comes as it next`);
 }
 
@@ -275,5 +269,5 @@ async function drained(agentId: string, flags: OperatorFlags, deadlineMs: number
 }
 
 async function agentsState(flags: OperatorFlags): Promise<AgentsState> {
-  return (await leaderJson("/state", patienceOf(flags))) as AgentsState;
+  return (await queryLeader("/state", clusterTarget(flags))) as AgentsState;
 }

@@ -2,9 +2,10 @@
 import { Command } from "commander";
 import { EXIT, shellCodeOfStatus } from "../host/exit-codes.ts";
 import { AttachedTask } from "./attached-task.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type ClusterTask, clusterTasks, taskCalled } from "./cluster-tasks.ts";
 import { KeyWatch, readKeys } from "./detach-keys.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { checked, withSettings } from "./settings.ts";
 import { tellBetween } from "./terminal.ts";
 
@@ -34,7 +35,7 @@ export function attachCommand(): Command {
 }
 
 async function attach(which: string, flags: AttachFlags): Promise<void> {
-  const task = taskCalled(which, await clusterTasks(patienceOf(flags)));
+  const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
   if (task.isOver) throw new Error(`${task.id} does not run any more: it is ${task.state}`);
   if (task.agent.address === null) throw new Error(`the agent of ${task.id} is not there`);
   if (task.containers.length === 0) throw new Error(`${task.id} has no container yet: it is ${task.state}`);
@@ -54,7 +55,7 @@ async function attach(which: string, flags: AttachFlags): Promise<void> {
 
 /** Its agent did not say how it ended. */
 async function codeOf({ id, framework }: ClusterTask, flags: AttachFlags): Promise<number> {
-  const tasks = await clusterTasks(patienceOf(flags));
+  const tasks = await clusterTasks(clusterTarget(flags));
   const state = tasks.find((task) => task.id === id && task.framework.id === framework.id)?.state;
   return state === "TASK_FINISHED" ? EXIT.done : EXIT.failed;
 }

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
-import { AgentRefusal, openAgentCall } from "./agent-call.ts";
+import { AgentError, openAgentCall } from "./client/agent-calls.ts";
 import type { KeyWatch } from "./detach-keys.ts";
 import { inOwnTerminal, windowOf } from "./own-terminal.ts";
 import { bytesFrom, copyFile, NoFile } from "./sandbox-file.ts";
@@ -47,7 +47,7 @@ export class AttachedTask {
     this.#offset = options.fromStart ? 0 : null;
   }
 
-  /** @throws AgentRefusal if it cannot be attached to */
+  /** @throws AgentError if it cannot be attached to */
   async join(): Promise<AttachedEnd> {
     const { stdin } = process;
     const { hasInput } = this.#options;
@@ -95,7 +95,7 @@ export class AttachedTask {
       } as const;
       return await openAgentCall(this.#options.sandbox.agent, call);
     } catch (error) {
-      if (!(error instanceof AgentRefusal)) return "away";
+      if (!(error instanceof AgentError)) return "away";
       if (error.status === NOT_FOUND) return "ended";
       if (error.status === RECOVERING) return "away";
       throw error;

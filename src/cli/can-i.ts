@@ -1,9 +1,8 @@
 // `tepui can-i kill task X`: whether the caller may, with the rule that says so.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
-import { ask } from "./api-client.ts";
-import { leaderOf } from "./leader.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
+import { clusterTarget, sendToLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
@@ -23,14 +22,8 @@ export function canICommand(): Command {
 }
 
 async function canI(words: readonly string[], flags: OperatorFlags): Promise<void> {
-  const leader = await leaderOf(patienceOf(flags));
   const all = words.flatMap((word) => word.trim().split(/\s+/));
-  const { status, text } = await ask(
-    `http://${leader}/tepui/v1/can-i`,
-    "POST",
-    JSON.stringify({ words: all }),
-  );
-  if (status !== 200) throw new Error(text || `the leader answered ${status}`);
+  const text = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/can-i", { words: all });
   const verdict = JSON.parse(text) as Verdict;
   if (flags.json === true) printJson(verdict);
   else {

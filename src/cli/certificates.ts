@@ -2,13 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { pushAll } from "../kernel/lists.ts";
-import {
-  leaderJson,
-  type OperatorFlags,
-  operatorSettings,
-  patienceOf,
-  tellLeader,
-} from "./operator-client.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
@@ -52,7 +47,7 @@ export function certificatesCommand(): Command {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const { certificates } = (await leaderJson("/tepui/v1/certificates", patienceOf(flags))) as {
+  const { certificates } = (await queryLeader("/tepui/v1/certificates", clusterTarget(flags))) as {
     readonly certificates: readonly CertificateView[];
   };
   if (flags.json === true) printJson(certificates);
@@ -69,8 +64,8 @@ function rowOf({ id, name, role, agentId, expiresAt, revokedAt }: CertificateVie
 async function revoke(which: readonly string[], flags: OperatorFlags): Promise<void> {
   const revoked: CertificateView[] = [];
   for (const each of which) {
-    const body = JSON.stringify({ certificate: await contentOf(each) });
-    const answer = await tellLeader(flags, "POST", "/tepui/v1/revoked-certificates", body);
+    const body = { certificate: await contentOf(each) };
+    const answer = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
     pushAll(revoked, (JSON.parse(answer) as { readonly revoked: readonly CertificateView[] }).revoked);
   }
   if (flags.json === true) printJson(revoked);

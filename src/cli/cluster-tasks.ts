@@ -2,8 +2,7 @@
 // word.
 import { addressText } from "../kernel/address.ts";
 import { isTerminal } from "../kernel/task-states.ts";
-import type { Patience } from "./leader.ts";
-import { leaderJson } from "./operator-client.ts";
+import { type ClusterTarget, queryLeader } from "./client/masters.ts";
 
 export interface ClusterTask {
   readonly id: string;
@@ -82,9 +81,9 @@ interface PortMapping {
   readonly protocol?: string;
 }
 
-/** Those that run first, then the newest first. @throws as leaderJson does */
-export async function clusterTasks(patience: Patience): Promise<readonly ClusterTask[]> {
-  return tasksIn((await leaderJson("/state", patience)) as LegacyState);
+/** Those that run first, then the newest first. @throws as queryLeader does */
+export async function clusterTasks(patience: ClusterTarget): Promise<readonly ClusterTask[]> {
+  return tasksIn((await queryLeader("/state", patience)) as LegacyState);
 }
 
 export function tasksIn({ slaves, frameworks, completed_frameworks }: LegacyState): readonly ClusterTask[] {

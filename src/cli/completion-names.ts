@@ -1,10 +1,11 @@
 // Names from the running cluster, for a shell that waits for them: those that can be had in a moment, or none.
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressText } from "../kernel/address.ts";
-import { getJson, statusOfAny } from "./api-client.ts";
+import { requestJson } from "./client/http.ts";
+import { fetchAnyStatus } from "./client/masters.ts";
+import { servicesClient } from "./client/services.ts";
 import { DEFAULT_PORT, parseApiAddress } from "./common-settings.ts";
 import { useLogin } from "./logins.ts";
-import { servicesClient } from "./service-client.ts";
 
 export interface Candidate {
   readonly word: string;
@@ -53,8 +54,8 @@ function mastersIn(before: readonly string[]): readonly string[] {
 
 async function ask<Shown>(masters: readonly string[], path: string): Promise<Shown> {
   await useLogin(masters);
-  const { leader } = await statusOfAny(masters);
-  return (await getJson(`http://${leader?.apiAddress ?? masters[0]}${path}`)) as Shown;
+  const { leader } = await fetchAnyStatus(masters);
+  return (await requestJson(`http://${leader?.apiAddress ?? masters[0]}${path}`)) as Shown;
 }
 
 async function tasks(masters: readonly string[]): Promise<readonly Candidate[]> {
@@ -91,7 +92,7 @@ async function roles(masters: readonly string[]): Promise<readonly Candidate[]> 
 
 async function members(masters: readonly string[]): Promise<readonly Candidate[]> {
   await useLogin(masters);
-  return (await statusOfAny(masters)).members.map(({ id, kind }) => ({ word: id, text: kind }));
+  return (await fetchAnyStatus(masters)).members.map(({ id, kind }) => ({ word: id, text: kind }));
 }
 
 async function services(masters: readonly string[]): Promise<readonly Candidate[]> {

@@ -5,8 +5,9 @@ import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { PassThrough } from "node:stream";
 import { Command } from "commander";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type ClusterTask, clusterTasks, taskCalled } from "./cluster-tasks.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { startSession } from "./session.ts";
 import { withSettings } from "./settings.ts";
 
@@ -46,7 +47,7 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   if (place === null || (source !== null && target !== null)) {
     throw new Error("one of the two has to be in a task, as in web:logs, and the other here");
   }
-  const task = taskCalled(place.task, await clusterTasks(patienceOf(flags)));
+  const task = taskCalled(place.task, await clusterTasks(clusterTarget(flags)));
   if (task.isOver || task.agent.address === null)
     throw new Error(`${task.id} does not run: it is ${task.state}`);
   if (source !== null && to === "-") await inContainer(task, PACK, [source.path], null, process.stdout);

@@ -1,7 +1,7 @@
 // Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
 import { causeLine, type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
+import { queryLeader } from "./client/masters.ts";
 import { clusterTasks } from "./cluster-tasks.ts";
-import { leaderJson } from "./operator-client.ts";
 import { bytesFrom, sizeOf } from "./sandbox-file.ts";
 
 const STDERR_BYTES_MAX = 2_048;
@@ -16,7 +16,7 @@ export async function fetchDiagnoses(
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly DiagnosisReport[]> {
   const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}`;
-  const response = await leaderJson(path, { masters, deadlineMs: performance.now() }).catch(() => undefined);
+  const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => undefined);
   return (response as { readonly diagnoses: readonly DiagnosisReport[] } | undefined)?.diagnoses ?? [];
 }
 

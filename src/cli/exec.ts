@@ -2,8 +2,9 @@
 import { Command, InvalidArgumentError } from "commander";
 import type { CommandInfo } from "../contract/types.ts";
 import { EXIT, shellCodeOfStatus } from "../host/exit-codes.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { clusterTasks, taskCalled } from "./cluster-tasks.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { assertTerminal, inOwnTerminal, windowOf } from "./own-terminal.ts";
 import { startSession } from "./session.ts";
 import { type Setting, withSettings } from "./settings.ts";
@@ -48,7 +49,7 @@ function variable(text: string, before: unknown): readonly string[] {
 }
 
 async function exec(which: string, words: readonly string[], flags: ExecFlags): Promise<void> {
-  const task = taskCalled(which, await clusterTasks(patienceOf(flags)));
+  const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
   if (task.isOver) throw new Error(`${task.id} does not run any more: it is ${task.state}`);
   if (task.agent.address === null) throw new Error(`the agent of ${task.id} is not there`);
   if (task.containers.length === 0) throw new Error(`${task.id} has no container yet: it is ${task.state}`);

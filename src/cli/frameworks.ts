@@ -3,14 +3,9 @@
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { isAgreed } from "./agreement.ts";
-import {
-  leaderJson,
-  type OperatorFlags,
-  operatorOrder,
-  operatorSettings,
-  patienceOf,
-  Refused,
-} from "./operator-client.ts";
+import { RejectedError } from "./client/http.ts";
+import { clusterTarget, operatorUpdate, queryLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -141,12 +136,12 @@ function tasksOf({ tasks, unreachable_tasks }: Pick<FrameworkRow, "tasks" | "unr
 async function end({ id }: FrameworkRow, flags: OperatorFlags): Promise<void> {
   const call = { type: "TEARDOWN", teardown: { framework_id: { value: id } } };
   try {
-    await operatorOrder(call, patienceOf(flags), { repeatable: true, look: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: LOOK });
   } catch (error) {
-    if (!(error instanceof Refused && /No framework found/.test(error.message))) throw error;
+    if (!(error instanceof RejectedError && /No framework found/.test(error.message))) throw error;
   }
 }
 
 async function frameworksState(flags: OperatorFlags): Promise<FrameworksState> {
-  return (await leaderJson("/state", patienceOf(flags))) as FrameworksState;
+  return (await queryLeader("/state", clusterTarget(flags))) as FrameworksState;
 }

@@ -4,10 +4,11 @@
 import { trustFromEnvironment } from "../contract/cluster-request.ts";
 import { EVERY_AGENT_LABEL } from "../frameworks/services/core/spec.ts";
 import { launcherCommand } from "../host/launcher.ts";
-import { ask } from "./api-client.ts";
-import { leaderJson, type OperatorFlags, patienceOf, tellLeader } from "./operator-client.ts";
+import { request } from "./client/http.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
+import { type ServicesClient, servicesClient } from "./client/services.ts";
+import type { OperatorFlags, ServiceFlags } from "./client/settings.ts";
 import { applyItems } from "./service-apply.ts";
-import { type ServiceFlags, type ServicesClient, servicesClient } from "./service-client.ts";
 import { messageOf } from "./setting-values.ts";
 
 const ID = "/ingress";
@@ -51,17 +52,19 @@ async function isSecured({ master, services }: ServiceFlags): Promise<boolean> {
   const paths =
     services?.map((address) => `${address}/v2/apps`) ?? master.map((address) => `${address}/tepui/v1/status`);
   const responses = await Promise.all(
-    paths.map((path) => ask(`http://${path}`, "GET", undefined, undefined, {}).catch(() => null)),
+    paths.map((path) => request(`http://${path}`, { credentials: {} }).catch(() => null)),
   );
   return responses.some((response) => response?.status === 401);
 }
 
 /** @returns the token's id */
 async function storeNewToken(client: ServicesClient, flags: OperatorFlags): Promise<string> {
-  const request = JSON.stringify({ principal: PRINCIPAL, role: "viewer", seconds: null });
-  const response = await tellLeader(flags, "POST", TOKENS_PATH, request).catch((error: unknown) => {
-    throw new Error(`cannot create a token for the ingress, which takes an admin: ${messageOf(error)}`);
-  });
+  const body = { principal: PRINCIPAL, role: "viewer", seconds: null };
+  const response = await sendToLeader(clusterTarget(flags), "POST", TOKENS_PATH, body).catch(
+    (error: unknown) => {
+      throw new Error(`cannot create a token for the ingress, which takes an admin: ${messageOf(error)}`);
+    },
+  );
   const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };
   try {
     await client.send("PUT", `/v2/secrets/${SECRET}`, { value: token });
@@ -73,7 +76,7 @@ async function storeNewToken(client: ServicesClient, flags: OperatorFlags): Prom
 }
 
 async function revokeTokensExcept(current: string, flags: OperatorFlags): Promise<void> {
-  const { tokens } = (await leaderJson(TOKENS_PATH, patienceOf(flags))) as {
+  const { tokens } = (await queryLeader(TOKENS_PATH, clusterTarget(flags))) as {
     readonly tokens: readonly { readonly id: string; readonly principal: string }[];
   };
   for (const { id, principal } of tokens)
@@ -81,5 +84,5 @@ async function revokeTokensExcept(current: string, flags: OperatorFlags): Promis
 }
 
 async function revoke(id: string, flags: OperatorFlags): Promise<void> {
-  await tellLeader(flags, "DELETE", `${TOKENS_PATH}?${new URLSearchParams({ id })}`, undefined);
+  await sendToLeader(clusterTarget(flags), "DELETE", `${TOKENS_PATH}?${new URLSearchParams({ id })}`);
 }

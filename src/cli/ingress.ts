@@ -6,10 +6,11 @@ import { INGRESS_LOOK_MS } from "../frameworks/services/ingress/limits.ts";
 import { INGRESS_PATH, type IngressApp, targetsOf } from "../frameworks/services/ingress/targets.ts";
 import type { LogLevel } from "../host/log-levels.ts";
 import { createTracer } from "../host/pino-tracer.ts";
-import { Denied } from "./api-client.ts";
+import { AccessDeniedError } from "./client/http.ts";
+import { servicesClient } from "./client/services.ts";
+import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { logSettings, parseHost } from "./common-settings.ts";
 import { deployIngress } from "./ingress-everywhere.ts";
-import { type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
 import { messageOf } from "./setting-values.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { untilStopped } from "./stopping.ts";
@@ -69,7 +70,7 @@ async function run(flags: IngressFlags): Promise<void> {
       }
     } catch (error) {
       // Without a valid credential it would seem to run and never open a port.
-      if (error instanceof Denied && !hasRoutes) throw error;
+      if (error instanceof AccessDeniedError && !hasRoutes) throw error;
       // What is open leads where it led.
       tracer.warn("ingress.no-services", { error: messageOf(error) });
       await sleep(INGRESS_LOOK_MS);

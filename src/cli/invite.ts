@@ -2,9 +2,9 @@
 
 import { invitationText } from "../host/tls/invitation.ts";
 import { digestOf } from "../host/tls/join.ts";
-import { ask, statusOfAny } from "./api-client.ts";
-import { leaderOf } from "./leader.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
+import { expectOk, request, requestJson } from "./client/http.ts";
+import { clusterTarget, fetchAnyStatus, findLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type Setting, wholeNumber } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
@@ -26,20 +26,15 @@ export const inviteSettings: readonly Setting[] = [
 ];
 
 export async function invite(flags: InviteFlags): Promise<void> {
-  const leader = await leaderOf(patienceOf(flags));
-  const authority = digestOf(await answerOf(`http://${leader}/tepui/v1/authority`, undefined));
+  const leader = await findLeader(clusterTarget(flags));
+  const authority = digestOf(expectOk(await request(`http://${leader}/tepui/v1/authority`)));
   const wanted = { principal: "invited-agents", role: "agent", seconds: flags.hours * HOUR_SECONDS };
-  const { token } = JSON.parse(await answerOf(`http://${leader}/tepui/v1/tokens`, JSON.stringify(wanted)));
-  const { members } = await statusOfAny([leader]);
+  const { token } = (await requestJson(`http://${leader}/tepui/v1/tokens`, { body: wanted })) as {
+    readonly token: string;
+  };
+  const { members } = await fetchAnyStatus([leader]);
   const masters = members.flatMap(({ apiAddress }) => apiAddress || []);
   const invitation = invitationText({ masters, authority, token });
   if (flags.json === true) printJson({ invitation, hours: flags.hours });
   else print(`tepui agent --listen 0.0.0.0 --join ${invitation}`);
-}
-
-/** @throws Error with the leader's words */
-async function answerOf(url: string, body: string | undefined): Promise<string> {
-  const { status, text } = await ask(url, body === undefined ? "GET" : "POST", body);
-  if (status === 200) return text;
-  throw new Error(text || `the leader answered ${status}`);
 }

@@ -4,16 +4,10 @@ import { showDefinition, showSchedule } from "../frameworks/jobs/api/show.ts";
 import { readChronosJob } from "../frameworks/jobs/definitions/chronos.ts";
 import { readJob } from "../frameworks/jobs/definitions/read.ts";
 import type { JobDefinition, Schedule } from "../frameworks/jobs/definitions/types.ts";
-import { allJobs, type JobShown, parentsFirst } from "./job-client.ts";
+import { allJobs, type JobShown, parentsFirst } from "./client/jobs.ts";
+import { refusalText, type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { nextRunLines } from "./job-next-runs.ts";
-import {
-  jsonSetting,
-  refusalText,
-  type ServiceFlags,
-  type ServicesClient,
-  serviceSettings,
-  servicesClient,
-} from "./service-client.ts";
 import { type Fields, readItems } from "./service-files.ts";
 import { fieldsBetween, type Preview, previewLines, type SpecChange } from "./service-preview.ts";
 import { withSettings } from "./settings.ts";

@@ -1,9 +1,10 @@
 // `tepui job logs`: what the tasks of a run have written, also after its end.
 import type { Command } from "commander";
 import { nameOfTask } from "../frameworks/jobs/core/turn.ts";
+import { FRAMEWORK, jobCalled } from "./client/jobs.ts";
+import { servicesClient } from "./client/services.ts";
+import { serviceSettings } from "./client/settings.ts";
 import type { ClusterTask } from "./cluster-tasks.ts";
-import { FRAMEWORK, jobCalled } from "./job-client.ts";
-import { serviceSettings, servicesClient } from "./service-client.ts";
 import { copyLogs, type LogsFlags, tailSetting } from "./service-logs.ts";
 import { withSettings } from "./settings.ts";
 

@@ -1,6 +1,5 @@
 // `tepui job ls`, `show` and `runs`: which jobs there are, and how their runs went.
 import type { Command } from "commander";
-import { causesLine } from "./diagnosis.ts";
 import {
   allJobs,
   type JobShown,
@@ -8,9 +7,11 @@ import {
   type RunShown,
   type ScheduleShown,
   shortTime,
-} from "./job-client.ts";
+} from "./client/jobs.ts";
+import { servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
+import { causesLine } from "./diagnosis.ts";
 import { nextRunLinesOfResponse } from "./job-next-runs.ts";
-import { jsonSetting, type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
 import { withSettings } from "./settings.ts";
 import { shortened, table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";

@@ -1,7 +1,8 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
-import { type JobShown, jobCalled, jobPath, parentsFirst, untilEnded } from "./job-client.ts";
-import { NotThere, type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
+import { type JobShown, jobCalled, jobPath, parentsFirst, untilEnded } from "./client/jobs.ts";
+import { NotFoundError, servicesClient } from "./client/services.ts";
+import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
 
@@ -45,8 +46,8 @@ async function stop(name: string, flags: StopFlags): Promise<void> {
 function runsMeant({ id: name, activeRuns = [] }: JobShown, only: string | undefined): readonly string[] {
   const ids = activeRuns.map(({ id }) => id);
   if (only !== undefined && !ids.includes(only))
-    throw new NotThere(`no run ${only} of ${name} is under way; see tepui job runs ${name}`);
-  if (ids.length === 0) throw new NotThere(`no run of ${name} is under way`);
+    throw new NotFoundError(`no run ${only} of ${name} is under way; see tepui job runs ${name}`);
+  if (ids.length === 0) throw new NotFoundError(`no run of ${name} is under way`);
   return only === undefined ? ids : [only];
 }
 

@@ -4,21 +4,16 @@ import { type Command, InvalidArgumentError } from "commander";
 import { fromCrontab } from "../frameworks/jobs/cron.ts";
 import type { Work } from "../frameworks/jobs/definitions/types.ts";
 import { EXIT } from "../host/exit-codes.ts";
+import { type JobShown, jobPath, type RunShown, untilEnded } from "./client/jobs.ts";
+import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { containerSettings, slipIn } from "./container-flags.ts";
 import { causesLine } from "./diagnosis.ts";
 import { defineJob } from "./job-apply.ts";
-import { type JobShown, jobPath, type RunShown, untilEnded } from "./job-client.ts";
 import { tasksOfRun } from "./job-logs.ts";
 import { stateWords } from "./job-looks.ts";
 import { nextRunLinesOfResponse } from "./job-next-runs.ts";
 import { parseSeconds } from "./run-health.ts";
-import {
-  jsonSetting,
-  type ServiceFlags,
-  type ServicesClient,
-  serviceSettings,
-  servicesClient,
-} from "./service-client.ts";
 import type { Fields } from "./service-files.ts";
 import { copyLogs } from "./service-logs.ts";
 import { orNothing } from "./service-progress.ts";

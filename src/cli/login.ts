@@ -3,9 +3,9 @@
 import { Command } from "commander";
 import { isToken } from "../access/tokens.ts";
 import { trustFromEnvironment } from "../contract/cluster-request.ts";
-import { ask, leaderApi, statusOfAny } from "./api-client.ts";
+import { request, requestJson } from "./client/http.ts";
+import { fetchAnyStatus, findLeader, leaderApi } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
-import { leaderOf } from "./leader.ts";
 import { keepLogin, loginAt, loginsFile } from "./logins.ts";
 import { secretFor } from "./secret-input.ts";
 import { withSettings } from "./settings.ts";
@@ -48,12 +48,12 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
     throw new Error("with --sso the provider says who you are: leave the principal out");
   const shown = flags.sso === true ? { token: await signedIn(master) } : await typed(principal);
   showAs(shown);
-  const leader = await leaderOf({ masters: master, deadlineMs: performance.now() + PATIENCE_MS });
-  const status = await statusOfAny([leader]);
+  const leader = await findLeader({ masters: master, deadlineMs: performance.now() + PATIENCE_MS });
+  const status = await fetchAnyStatus([leader]);
   const isKept = flags.sso !== true && shown.token !== undefined;
   const token = isKept ? shown.token : await newToken(leader);
   showAs({ token });
-  const { name, role } = JSON.parse(await answerOf(leader, "GET", "whoami")) as Known;
+  const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Known;
   if (name === null) throw new Error("the cluster does not know you: is this the right secret or token?");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
@@ -76,8 +76,8 @@ async function typed(principal: string | undefined): Promise<Shown> {
 /** The provider's token, by which the masters know who it was. */
 async function signedIn(masters: readonly string[]): Promise<string> {
   // Every master tells it, and to everybody.
-  const answers = masters.map((master) => answerOf(master, "GET", "sign-in"));
-  const { issuer, client_id } = JSON.parse(await Promise.any(answers).catch(firstOf)) as {
+  const answers = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
+  const { issuer, client_id } = (await Promise.any(answers).catch(firstOf)) as {
     readonly issuer: string;
     readonly client_id: string;
   };
@@ -93,10 +93,11 @@ async function logout({ master }: LoginFlags): Promise<void> {
   const found = await loginAt(master);
   if (found === undefined) throw new Error("nobody is logged in to this cluster here");
   await keepLogin(found.cluster, null);
-  const status = await statusOfAny(master).catch(() => null);
+  const status = await fetchAnyStatus(master).catch(() => null);
   const leader = status === null ? null : leaderApi(status);
   const isWithdrawn =
-    leader !== null && (await ask(`http://${leader}/tepui/v1/login`, "DELETE", undefined)).status === 200;
+    leader !== null &&
+    (await request(`http://${leader}/tepui/v1/login`, { method: "DELETE" })).status === 200;
   print(
     `${found.login.principal} is logged out here${isWithdrawn ? "" : "; the token holds until it expires or is revoked"}`,
   );
@@ -115,12 +116,6 @@ function showAs(who: Shown): void {
 }
 
 async function newToken(leader: string): Promise<string> {
-  return (JSON.parse(await answerOf(leader, "POST", "login")) as { readonly token: string }).token;
-}
-
-async function answerOf(leader: string, method: string, what: string): Promise<string> {
-  const body = method === "POST" ? "{}" : undefined;
-  const { status, text } = await ask(`http://${leader}/tepui/v1/${what}`, method, body);
-  if (status === 200) return text;
-  throw new Error(text || `the leader answered ${status}`);
+  return ((await requestJson(`http://${leader}/tepui/v1/login`, { body: {} })) as { readonly token: string })
+    .token;
 }

@@ -3,10 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
 import { isTerminal } from "../kernel/task-states.ts";
-import { askAgent } from "./agent-tickets.ts";
+import { queryAgent } from "./client/agents.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { clusterTasks, taskCalled } from "./cluster-tasks.ts";
 import { CopiedFile } from "./copied-file.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { wholeNumber, withSettings } from "./settings.ts";
 import { tell } from "./terminal.ts";
 
@@ -41,7 +42,7 @@ export function logsCommand(): Command {
 }
 
 async function logs(which: string, flags: LogsFlags): Promise<void> {
-  const task = taskCalled(which, await clusterTasks(patienceOf(flags)));
+  const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
   const { address } = task.agent;
   if (address === null)
     throw new Error(`the agent of ${task.id} has left the cluster, and its files with it`);
@@ -85,9 +86,7 @@ async function follow(sandbox: SandboxAddress, files: readonly CopiedFile[], tas
 
 /** Whether the agent has the task and its end is not told yet. */
 async function isThere({ agent, path }: SandboxAddress, taskId: string): Promise<boolean> {
-  const { status, text } = await askAgent(agent, { method: "GET", path: "/tepui/v1/agent/state" });
-  if (status !== 200) throw new Error(text || `it answers with ${status}`);
-  const { tasks, recovering } = JSON.parse(text) as {
+  const { tasks, recovering } = (await queryAgent(agent, "/tepui/v1/agent/state")) as {
     readonly recovering: boolean;
     readonly tasks: readonly {
       readonly frameworkId: string;

@@ -2,10 +2,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../contract/cluster-request.ts";
-import { statusOf } from "./api-client.ts";
+import { fetchMemberStatus } from "./client/masters.ts";
+import {
+  changeMembers,
+  fetchMembers,
+  type Member,
+  type MembershipChange,
+  type MembersView,
+} from "./client/members.ts";
 import { mastersSetting } from "./common-settings.ts";
 import { contactOf } from "./member-contacts.ts";
-import { type Member, type MembersView, membersView, type Order, order } from "./members-client.ts";
 import { createProgressBar } from "./progress-bar.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
@@ -90,7 +96,7 @@ export function membersCommand(): Command {
 
 async function list(flags: Flags): Promise<void> {
   const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
-  await show(await membersView(patienceOf({ ...flags, timeout })), flags);
+  await show(await fetchMembers(patienceOf({ ...flags, timeout })), flags);
 }
 
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
@@ -110,11 +116,11 @@ async function promote(id: string, flags: Flags): Promise<void> {
   const bar = createProgressBar(process.stderr);
   try {
     for (;;) {
-      const outcome = await order({ kind: "promote", id }, patience);
+      const outcome = await changeMembers({ kind: "promote", id }, patience);
       if (outcome.kind === "done") break;
       if (outcome.reason !== "not-caught-up")
         throw new Error(explained({ kind: "promote", id }, outcome.reason));
-      const view = await membersView(patience);
+      const view = await fetchMembers(patience);
       const member = view.members.find((each) => each.id === id);
       if (performance.now() > patience.deadlineMs) throw new Error(notCaughtUp(id, member));
       bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries at ${id}`);
@@ -139,8 +145,8 @@ async function transfer(id: string | undefined, flags: Flags): Promise<void> {
 }
 
 /** @throws Error that says why not, and what to do */
-async function carryOut(wanted: Order, flags: Flags): Promise<void> {
-  const outcome = await order(wanted, patienceOf(flags));
+async function carryOut(wanted: MembershipChange, flags: Flags): Promise<void> {
+  const outcome = await changeMembers(wanted, patienceOf(flags));
   if (outcome.kind === "refused") throw new Error(explained(wanted, outcome.reason));
 }
 
@@ -148,7 +154,7 @@ function patienceOf(flags: Flags): { readonly masters: readonly string[]; readon
   return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1000 };
 }
 
-function explained(wanted: Order, reason: string): string {
+function explained(wanted: MembershipChange, reason: string): string {
   const { id = "the other voter" } = wanted;
   switch (reason) {
     case "already-member":
@@ -205,7 +211,7 @@ function shownApi(address: string): string {
 
 /** Itself, not another one that has its address by now. */
 async function answers({ id, apiAddress }: Member): Promise<boolean> {
-  return (await statusOf(apiAddress))?.self === id;
+  return (await fetchMemberStatus(apiAddress))?.self === id;
 }
 
 /** What the leader last heard of a member says nothing of whether it still runs. */

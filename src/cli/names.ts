@@ -2,8 +2,9 @@
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { addressText, readAddress } from "../kernel/address.ts";
-import { leaderOf } from "./leader.ts";
-import { leaderJson, type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
+import { expectOk, request } from "./client/http.ts";
+import { clusterTarget, findLeader, queryLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -33,7 +34,7 @@ export interface NameRow {
 }
 
 export function namesCommand(): Command {
-  const command = new Command("names").description("show by which names tasks are found (DNS)");
+  const command = new Command("dns").description("show by which names tasks are found (DNS)");
   withSettings(
     command
       .command("ls")
@@ -127,12 +128,12 @@ async function look(asked: string, flags: OperatorFlags): Promise<void> {
 
 /** @returns what asks the leader's names, at the address that it has now */
 async function namesClient(flags: OperatorFlags): Promise<(path: string) => Promise<unknown>> {
-  const patience = patienceOf(flags);
-  const { flags: settings } = (await leaderJson("/flags", patience)) as {
+  const patience = clusterTarget(flags);
+  const { flags: settings } = (await queryLeader("/flags", patience)) as {
     readonly flags: Record<string, string>;
   };
   const port = Number(settings.dns_http_port);
-  const leader = readAddress(await leaderOf(patience), null);
+  const leader = readAddress(await findLeader(patience), null);
   if (!Number.isInteger(port) || !leader.ok)
     throw new Error("the leading master has no --dns-http-port, by which names could be listed");
   const base = `http://${addressText({ host: leader.value.host, port })}/v1`;
@@ -141,13 +142,12 @@ async function namesClient(flags: OperatorFlags): Promise<(path: string) => Prom
 
 /** Without our credentials: it asks for none, and speaks plain HTTP. */
 async function answerAt(url: string): Promise<unknown> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) }).catch(
+  const response = await request(url, { isPlain: true, timeoutMs: ANSWER_TIMEOUT_MS }).catch(
     (error: unknown) => {
       throw new Error(`nobody answers at ${url}; the master's log says why (names.port-taken)`, {
         cause: error,
       });
     },
   );
-  if (!response.ok) throw new Error(`${url}: ${response.status} ${await response.text()}`);
-  return response.json();
+  return JSON.parse(expectOk(response));
 }

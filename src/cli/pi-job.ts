@@ -3,7 +3,7 @@
 import { computePi, type PiResult } from "../frameworks/examples/pi.ts";
 import { Framework } from "../frameworks/sdk/index.ts";
 import type { LocalCluster, LocalProcess } from "../host/local-cluster.ts";
-import { leaderApi, statusOfAny } from "./api-client.ts";
+import { fetchAnyStatus, leaderApi } from "./client/masters.ts";
 import { pagesOf } from "./pages-address.ts";
 import { createProgressBar } from "./progress-bar.ts";
 import { print } from "./terminal.ts";
@@ -169,7 +169,7 @@ export async function waitForLeader(masters: readonly string[], not?: string): P
 async function leaderNow(masters: readonly string[]): Promise<Leader | null> {
   for (const master of masters) {
     try {
-      const status = await statusOfAny([master]);
+      const status = await fetchAnyStatus([master]);
       if (status.ready) return { id: status.self, term: status.term, api: leaderApi(status) ?? master };
     } catch {
       // Not up yet, or the one that was killed.
@@ -193,7 +193,7 @@ async function report(result: PiResult, timeline: Timeline, masters: readonly st
   print(timeline.lines());
   if (failover !== undefined)
     print(["", `New leader ${failover} ms after the kill, offers ${offers ?? "?"} ms after it.`]);
-  const status = await statusOfAny(masters);
+  const status = await fetchAnyStatus(masters);
   print(
     `The log holds ${status.events.toLocaleString("en")} events in ${status.commitIndex.toLocaleString("en")} entries.`,
   );

@@ -1,7 +1,8 @@
 // `tepui ps`: what runs in the whole cluster.
 import { Command } from "commander";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { agentText, type ClusterTask, clusterTasks, isMeantBy } from "./cluster-tasks.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -29,7 +30,7 @@ export function psCommand(): Command {
 }
 
 async function ps(words: readonly string[], flags: PsFlags): Promise<void> {
-  const tasks = (await clusterTasks(patienceOf(flags))).filter(
+  const tasks = (await clusterTasks(clusterTarget(flags))).filter(
     (task) => (flags.all === true || !task.isOver) && isMeantBy(words, task),
   );
   if (flags.json === true) printJson(tasks);

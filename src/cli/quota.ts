@@ -1,15 +1,9 @@
 // `tepui quota`: what roles are guaranteed and what they are limited to.
 import { Command } from "commander";
 import { type Amounts, amountsText, parseAmounts } from "./amounts.ts";
-import {
-  leaderJson,
-  type OperatorFlags,
-  operatorOrder,
-  operatorSettings,
-  operatorView,
-  patienceOf,
-  Refused,
-} from "./operator-client.ts";
+import { RejectedError } from "./client/http.ts";
+import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -127,11 +121,11 @@ async function remove(role: string, flags: OperatorFlags): Promise<void> {
   else await list(flags);
 }
 
-async function ordered(call: object, flags: OperatorFlags, repeatable: boolean): Promise<void> {
+async function ordered(call: object, flags: OperatorFlags, idempotent: boolean): Promise<void> {
   try {
-    await operatorOrder(call, patienceOf(flags), { repeatable, look: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
   } catch (error) {
-    if (error instanceof Refused) throw new Error(refusalText(error.message), { cause: error });
+    if (error instanceof RejectedError) throw new Error(refusalText(error.message), { cause: error });
     throw error;
   }
 }
@@ -146,9 +140,9 @@ export function refusalText(text: string): string {
 
 /** @throws Error as the calls do */
 export async function quotaViews(flags: OperatorFlags): Promise<readonly QuotaView[]> {
-  const patience = patienceOf(flags);
-  const answer = (await operatorView({ type: "GET_QUOTA" }, patience)) as QuotaAnswer;
-  const { roles } = (await leaderJson("/roles", patience)) as RolesAnswer;
+  const patience = clusterTarget(flags);
+  const answer = (await operatorQuery({ type: "GET_QUOTA" }, patience)) as QuotaAnswer;
+  const { roles } = (await queryLeader("/roles", patience)) as RolesAnswer;
   const consumed = new Map(roles.map(({ name, quota }) => [name, quota.consumed]));
   return (answer.get_quota?.status?.configs ?? []).map(({ role, guarantees = {}, limits = {} }) => ({
     role,

@@ -1,7 +1,8 @@
 // `tepui roles`: what the roles of a cluster weigh, hold and may hold.
 import { Command } from "commander";
 import { type Amounts, amountsText } from "./amounts.ts";
-import { leaderJson, type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
+import { clusterTarget, queryLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
@@ -31,7 +32,7 @@ export function rolesCommand(): Command {
 }
 
 async function show(flags: OperatorFlags): Promise<void> {
-  const { roles } = (await leaderJson("/roles", patienceOf(flags))) as {
+  const { roles } = (await queryLeader("/roles", clusterTarget(flags))) as {
     readonly roles: readonly RoleView[];
   };
   if (flags.json === true) printJson(roles);

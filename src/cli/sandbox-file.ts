@@ -1,10 +1,8 @@
 // A file of a sandbox, copied from its agent piece by piece as it comes, however long it is.
 import type { IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
-import { requestCluster } from "../contract/cluster-request.ts";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
-import { headersForAgent } from "./agent-tickets.ts";
-import { Denied } from "./api-client.ts";
+import { streamFromAgent } from "./client/agents.ts";
+import { AccessDeniedError, type HttpHeaders, isAccessDenied, readBody } from "./client/http.ts";
 
 /** The agent says nothing for so long. Milliseconds. */
 const SILENCE_MS_MAX = 10_000;
@@ -28,7 +26,7 @@ export async function copyFile(
   take: (bytes: Uint8Array) => Promise<void> | void,
 ): Promise<number> {
   const path = `/files/download?${new URLSearchParams({ path: `${sandbox.path}/${name}` })}`;
-  const response = await get(`http://${sandbox.agent}${path}`, { Range: `bytes=${from}-` });
+  const response = await get(sandbox.agent, path, { Range: `bytes=${from}-` });
   let taken = 0;
   for await (const piece of response) {
     await take(piece as Buffer);
@@ -73,33 +71,15 @@ export async function bytesFrom(
 
 export async function sizeOf(sandbox: SandboxAddress, name: string): Promise<number> {
   const query = new URLSearchParams({ path: `${sandbox.path}/${name}`, offset: "-1" });
-  const pieces: Buffer[] = [];
-  for await (const piece of await get(`http://${sandbox.agent}/files/read?${query}`)) {
-    pieces.push(piece as Buffer);
-  }
-  return (JSON.parse(Buffer.concat(pieces).toString("utf8")) as { readonly offset: number }).offset;
+  const body = await readBody(await get(sandbox.agent, `/files/read?${query}`));
+  return (JSON.parse(body.toString("utf8")) as { readonly offset: number }).offset;
 }
 
-/** The answer, once it is one with a file. */
-async function get(url: string, headers: Readonly<Record<string, string>> = {}): Promise<IncomingMessage> {
-  const all = { ...(await headersForAgent(new URL(url).host)), ...headers };
-  return await new Promise((resolve, reject) => {
-    const outgoing = requestCluster(
-      url,
-      { headers: all, timeout: SILENCE_MS_MAX, agent: false },
-      (response) => {
-        const { statusCode = 0 } = response;
-        if (statusCode === 200 || statusCode === 206) resolve(response);
-        else if (statusCode === 401 || statusCode === 403) {
-          text(response).then((reason) => reject(new Denied(reason.trim())), reject);
-        } else {
-          response.resume();
-          reject(new NoFile(`${url}: ${statusCode}`));
-        }
-      },
-    );
-    outgoing.once("timeout", () => outgoing.destroy(new Error("the agent does not answer")));
-    outgoing.once("error", reject);
-    outgoing.end();
-  });
+async function get(agent: string, path: string, headers: HttpHeaders = {}): Promise<IncomingMessage> {
+  const response = await streamFromAgent(agent, path, { headers, timeoutMs: SILENCE_MS_MAX });
+  const { statusCode } = response;
+  if (statusCode === 200 || statusCode === 206) return response;
+  if (isAccessDenied(statusCode)) throw new AccessDeniedError(String(await readBody(response)).trim());
+  response.resume();
+  throw new NoFile(`http://${agent}${path}: ${statusCode}`);
 }

@@ -2,8 +2,9 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { secretFor } from "./secret-input.ts";
-import { jsonSetting, type ServiceFlags, serviceSettings, servicesClient } from "./service-client.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";

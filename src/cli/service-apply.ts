@@ -2,7 +2,8 @@
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import type { Wanted } from "../frameworks/services/model.ts";
-import { jsonSetting, type ServicesClient, serviceSettings, servicesClient } from "./service-client.ts";
+import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, serviceSettings } from "./client/settings.ts";
 import { readItems, type WantedItem } from "./service-files.ts";
 import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
 import { ignoredText, type Preview, previewLines, previewOf, situationOf } from "./service-preview.ts";

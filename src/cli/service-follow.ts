@@ -2,10 +2,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { causeLine } from "../frameworks/diagnosis/text.ts";
 import { EXIT } from "../host/exit-codes.ts";
+import type { ServicesClient } from "./client/services.ts";
+import type { ServiceFlags } from "./client/settings.ts";
 import { causesLine, fetchDiagnoses } from "./diagnosis.ts";
 import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { parseSeconds } from "./run-health.ts";
-import type { ServiceFlags, ServicesClient } from "./service-client.ts";
 import { type Progress, progressOf } from "./service-progress.ts";
 import type { Deployed, DeploymentShown } from "./service-shapes.ts";
 import type { Setting } from "./settings.ts";

@@ -2,10 +2,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
+import { FRAMEWORK } from "./client/jobs.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { type ClusterTask, clusterTasks } from "./cluster-tasks.ts";
-import { patienceOf } from "./operator-client.ts";
 import { copyFile, NoFile, startOfTail } from "./sandbox-file.ts";
-import { FRAMEWORK, type ServiceFlags, serviceSettings } from "./service-client.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { ShownText } from "./shown-output.ts";
 import { print } from "./terminal.ts";
@@ -67,7 +68,7 @@ export async function copyLogs(
   const files = new Map<string, InstanceFile>();
   for (;;) {
     const goesOn = typeof flags.follow === "function" ? flags.follow() : flags.follow === true;
-    const tasks = tasksMeant(await clusterTasks(patienceOf({ ...flags, timeout: ANSWER_SECONDS })));
+    const tasks = tasksMeant(await clusterTasks(clusterTarget({ ...flags, timeout: ANSWER_SECONDS })));
     if (tasks.length === 0 && files.size === 0 && !goesOn) throw new Error(nobody);
     for (const task of tasks) {
       for (const file of ["stdout", "stderr"] as const) {

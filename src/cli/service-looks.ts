@@ -4,15 +4,9 @@ import type { DiagnosisReport } from "../frameworks/diagnosis/text.ts";
 import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { addressText } from "../kernel/address.ts";
+import { NotFoundError, type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
-import {
-  jsonSetting,
-  NotThere,
-  type ServiceFlags,
-  type ServicesClient,
-  serviceSettings,
-  servicesClient,
-} from "./service-client.ts";
 import { isHealthy, orNothing } from "./service-progress.ts";
 import type { AppShown, PodShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
 import { withSettings } from "./settings.ts";
@@ -130,7 +124,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   const app = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
   if (app !== undefined) return await showApp(client, app.app, flags);
   const pod = await orNothing(client.get<PodStatusShown>(`/v2/pods${id}::status`));
-  if (pod === undefined) throw new NotThere(`no service is called ${id}; see tepui service ls`);
+  if (pod === undefined) throw new NotFoundError(`no service is called ${id}; see tepui service ls`);
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
   if (flags.json === true) return printJson({ ...pod, diagnosis });
   const lost = [...lostTasks(diagnosis)];

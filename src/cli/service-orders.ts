@@ -1,15 +1,10 @@
 // `tepui service scale`, `restart`, `rollback` and `rm`: changes of one service that need no file.
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
+import { RejectedError } from "./client/http.ts";
+import { NotFoundError, type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, serviceSettings } from "./client/settings.ts";
 import { sendPod } from "./service-apply.ts";
-import {
-  jsonSetting,
-  NotThere,
-  type ServicesClient,
-  ServicesRefused,
-  serviceSettings,
-  servicesClient,
-} from "./service-client.ts";
 import { type FollowFlags, follow, followSettings, untilStopped } from "./service-follow.ts";
 import { orNothing } from "./service-progress.ts";
 import type { AppShown, Deployed, PodShown } from "./service-shapes.ts";
@@ -81,8 +76,8 @@ function report(deployed: Deployed, flags: FollowFlags, done: string): void {
   else print(flags.detach === true ? deployed.deploymentId : done);
 }
 
-function nobody(id: string): NotThere {
-  return new NotThere(`no service is called ${id}; see tepui service ls`);
+function nobody(id: string): NotFoundError {
+  return new NotFoundError(`no service is called ${id}; see tepui service ls`);
 }
 
 async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
@@ -114,7 +109,7 @@ async function restart(name: string, flags: FollowFlags): Promise<void> {
   const deployed = await orNothing(client.send<Deployed>("POST", path));
   if (deployed !== undefined) return await finish(client, deployed, flags, `${id} runs anew`);
   if ((await orNothing(client.get(`/v2/pods${id}`))) === undefined) throw nobody(id);
-  throw new ServicesRefused(
+  throw new RejectedError(
     "pods cannot be restarted; tepui stop ends single instances, others take their place",
   );
 }
@@ -150,7 +145,7 @@ async function rollbackVersion(
   const healthy = newestOlder(await list("?healthy=true"));
   if (healthy !== undefined) return healthy;
   const last = newestOlder(await list(""));
-  if (last === undefined) throw new ServicesRefused(`${id} has no older version`);
+  if (last === undefined) throw new RejectedError(`${id} has no older version`);
   tell(`no older version of ${id} is recorded as healthy; using the previous one`);
   return last;
 }

@@ -21,8 +21,8 @@ import { NULL_NUMBER } from "../frameworks/services/definitions/reader.ts";
 import type { RunSpec, Wanted } from "../frameworks/services/model.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Result } from "../kernel/result.ts";
+import { refusalText, type ServicesClient } from "./client/services.ts";
 import { Problems } from "./problems.ts";
-import { refusalText, type ServicesClient } from "./service-client.ts";
 import type { WantedItem } from "./service-files.ts";
 
 export interface Preview {

@@ -1,6 +1,6 @@
 // How many instances of an app or a pod run as a version wants them.
 import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
-import { NotThere, type ServicesClient } from "./service-client.ts";
+import { NotFoundError, type ServicesClient } from "./client/services.ts";
 import type { AppShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
 
 export interface Progress {
@@ -23,7 +23,7 @@ export async function progressOf(client: ServicesClient, id: string, version: st
 
 export async function orNothing<Value>(work: Promise<Value>): Promise<Value | undefined> {
   return work.catch((error: unknown) => {
-    if (error instanceof NotThere) return undefined;
+    if (error instanceof NotFoundError) return undefined;
     throw error;
   });
 }

@@ -4,6 +4,7 @@ import type { PublishedPort } from "../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../frameworks/services/core/spec.ts";
 import type { App, Container } from "../frameworks/services/definitions/types.ts";
 import { given } from "../frameworks/services/placement/given.ts";
+import { jsonSetting, serviceSettings } from "./client/settings.ts";
 import { containerSettings, slipIn } from "./container-flags.ts";
 import {
   type HealthFlags,
@@ -14,7 +15,6 @@ import {
 } from "./run-health.ts";
 import { type PortFlags, portSettings } from "./run-ports.ts";
 import { applyItems } from "./service-apply.ts";
-import { jsonSetting, serviceSettings } from "./service-client.ts";
 import { type FollowFlags, followSettings } from "./service-follow.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";

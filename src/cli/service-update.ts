@@ -3,7 +3,9 @@ import { type Command, InvalidArgumentError } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import type { App, AppDefinition } from "../frameworks/services/definitions/types.ts";
 import { given } from "../frameworks/services/placement/given.ts";
-import { jsonSetting, NotThere, ServicesRefused, serviceSettings, servicesClient } from "./service-client.ts";
+import { RejectedError } from "./client/http.ts";
+import { NotFoundError, servicesClient } from "./client/services.ts";
+import { jsonSetting, serviceSettings } from "./client/settings.ts";
 import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
 import { situationOf } from "./service-preview.ts";
 import type { Deployed } from "./service-shapes.ts";
@@ -59,8 +61,8 @@ async function update(
   const client = await servicesClient(flags);
   const id = absolutePath(name);
   const spec = (await situationOf(client)).wanted.specs.get(id);
-  if (spec === undefined) throw new NotThere(`no service is called ${id}; see tepui service ls`);
-  if (spec.kind === "pod") throw new ServicesRefused(`${id} is a pod; change it with tepui service apply`);
+  if (spec === undefined) throw new NotFoundError(`no service is called ${id}; see tepui service ls`);
+  if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changesOf(spec.definition, argv, flags);
   if (Object.keys(changes).length === 0)
     return command.error("error: name a field to change, such as --image");
@@ -88,7 +90,7 @@ function changesOf(app: AppDefinition, argv: readonly string[], flags: UpdateFla
 }
 
 function withImage({ id, container }: AppDefinition, image: string): NonNullable<App["container"]> {
-  if (container?.docker === undefined) throw new ServicesRefused(`${id} has no image to replace`);
+  if (container?.docker === undefined) throw new RejectedError(`${id} has no image to replace`);
   return { ...container, docker: { ...container.docker, image } };
 }
 
@@ -101,7 +103,7 @@ function edited<Value>(
 ): Record<string, Value | string> | undefined {
   if (set.length + removed.length === 0) return undefined;
   const entries = new Map<string, Value | string>(Object.entries(current ?? {}));
-  for (const name of removed) if (!entries.delete(name)) throw new ServicesRefused(`${missingText} ${name}`);
+  for (const name of removed) if (!entries.delete(name)) throw new RejectedError(`${missingText} ${name}`);
   for (const [name, value] of set) entries.set(name, value);
   return Object.fromEntries(entries);
 }

@@ -4,14 +4,9 @@ import type { VolumeView } from "../frameworks/services/api/handlers/volumes.ts"
 import { isResident } from "../frameworks/services/core/spec.ts";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { isWithin } from "../frameworks/services/definitions/paths.ts";
-import {
-  jsonSetting,
-  type ServiceFlags,
-  type ServicesClient,
-  ServicesRefused,
-  serviceSettings,
-  servicesClient,
-} from "./service-client.ts";
+import { RejectedError } from "./client/http.ts";
+import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { situationOf } from "./service-preview.ts";
 import { orNothing } from "./service-progress.ts";
 import { withSettings } from "./settings.ts";
@@ -61,13 +56,13 @@ function covers(id: string, service: string): boolean {
   return service === id || isWithin(service, id);
 }
 
-/** Services of an older release delete volumes with their service. @throws ServicesRefused if that would happen to one of `ids` */
+/** Services of an older release delete volumes with their service. @throws RejectedError if that would happen to one of `ids` */
 export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
   if (ids.length === 0 || (await orNothing(client.get("/v2/volumes"))) !== undefined) return;
   const { wanted } = await situationOf(client);
   for (const [id, spec] of wanted.specs) {
     if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
-    throw new ServicesRefused(
+    throw new RejectedError(
       `the active services process is of an older release and would delete the volumes of ${id}; ` +
         `upgrade it, or delete the data with: tepui service rm --volumes ${id}`,
     );

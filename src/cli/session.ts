@@ -2,15 +2,14 @@
 // reads goes by a second one, and a third one waits for its exit status. It ends with the first.
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Readable, Writable } from "node:stream";
-import { requestCluster } from "../contract/cluster-request.ts";
 import { decodeProtobuf, encodeProtobuf } from "../contract/codec.ts";
 import { messageTypes } from "../contract/message-types.ts";
 import { encodeRecord, RecordDecoder } from "../contract/record-io.ts";
 import type { AgentCall, AgentProcessIO, CommandInfo, ContainerID } from "../contract/types.ts";
-import { agentCall, openAgentCall, PROTOBUF } from "./agent-call.ts";
-import { headersForAgent } from "./agent-tickets.ts";
+import { agentCall, openAgentCall, PROTOBUF } from "./client/agent-calls.ts";
+import { streamToAgent } from "./client/agents.ts";
 
 export interface TerminalWindow {
   readonly rows: number;
@@ -66,16 +65,6 @@ export function containerId(path: readonly string[]): ContainerID {
   return around.length === 0 ? { value } : { value, parent: containerId(around) };
 }
 
-function post(agent: string, headers: OutgoingHttpHeaders): ClientRequest {
-  const url = new URL(`http://${agent}/api/v1`);
-  // Each on a connection of its own: one that is kept would hold this process after the end.
-  return requestCluster(url, {
-    method: "POST",
-    agent: false,
-    headers: { Accept: PROTOBUF, ...headers },
-  });
-}
-
 /** When the container has ended; null if that cannot be told: the agent may have gone. */
 export async function exitStatus(
   agent: string,
@@ -104,8 +93,12 @@ export class ContainerInput {
   }
 
   static async open(agent: string, id: ContainerID): Promise<ContainerInput> {
-    const form = { "Content-Type": "application/recordio", "Message-Content-Type": PROTOBUF };
-    return new ContainerInput(post(agent, { ...(await headersForAgent(agent)), ...form }), id);
+    const headers = {
+      Accept: PROTOBUF,
+      "Content-Type": "application/recordio",
+      "Message-Content-Type": PROTOBUF,
+    };
+    return new ContainerInput(await streamToAgent(agent, "/api/v1", headers), id);
   }
 
   get isClosed(): boolean {

@@ -3,7 +3,8 @@ import { Command } from "commander";
 import { orderText, type ShownOrder } from "../host/order-text.ts";
 import { addressText } from "../kernel/address.ts";
 import { type AgentRow, stateText } from "./agents.ts";
-import { ask, getJson, leaderApi, operatorCall, statusOf, statusOfAny } from "./api-client.ts";
+import { request, requestJson } from "./client/http.ts";
+import { fetchAnyStatus, fetchMemberStatus, leaderApi } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import type { MasterStatus } from "./status.ts";
@@ -65,12 +66,13 @@ export function stateCommand(): Command {
 }
 
 async function state(flags: StateFlags): Promise<void> {
-  const status = await statusOfAny(flags.master);
-  const members = await Promise.all(status.members.map((member) => statusOf(member.apiAddress)));
+  const status = await fetchAnyStatus(flags.master);
+  const members = await Promise.all(status.members.map((member) => fetchMemberStatus(member.apiAddress)));
   const leader = leadingApi(members) ?? leaderApi(status);
-  const cluster = leader === null ? null : ((await getJson(`http://${leader}/state`)) as LegacyState);
+  const cluster = leader === null ? null : ((await requestJson(`http://${leader}/state`)) as LegacyState);
   if (flags.json === true) {
-    const full = leader === null ? null : await operatorCall(leader, { type: "GET_STATE" });
+    const full =
+      leader === null ? null : await requestJson(`http://${leader}/api/v1`, { body: { type: "GET_STATE" } });
     const rows = memberRows(status, members);
     const { groupId } = status;
     printJson({ groupId, members: rows, leader: idOf(status, leader), state: full });
@@ -91,7 +93,7 @@ async function state(flags: StateFlags): Promise<void> {
 
 /** None from masters of old, nor for those who may not see them. */
 async function ordersAt(leader: string): Promise<readonly ShownOrder[]> {
-  const { status, text } = await ask(`http://${leader}/tepui/v1/orders`, "GET", undefined);
+  const { status, text } = await request(`http://${leader}/tepui/v1/orders`);
   return status === 200 ? (JSON.parse(text) as { readonly orders: readonly ShownOrder[] }).orders : [];
 }
 

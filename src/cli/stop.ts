@@ -1,9 +1,10 @@
 // `tepui stop`: ends tasks on their agents. Their frameworks hear that they were killed, and may start others.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
-import { agentCall } from "./agent-call.ts";
+import { agentCall } from "./client/agent-calls.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type ClusterTask, clusterTasks, taskCalled } from "./cluster-tasks.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { containerId } from "./session.ts";
 import { withSettings } from "./settings.ts";
 import { print, tell } from "./terminal.ts";
@@ -27,7 +28,7 @@ export function stopCommand(): Command {
 }
 
 async function stop(names: readonly string[], flags: StopFlags): Promise<void> {
-  const all = await clusterTasks(patienceOf(flags));
+  const all = await clusterTasks(clusterTarget(flags));
   const tasks = [...new Set(names.map((name) => taskCalled(name, all)))];
   const signal = flags.now === true ? SIGKILL : SIGTERM;
   const results = await Promise.allSettled(tasks.map((task) => stopOne(task, signal)));

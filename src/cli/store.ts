@@ -2,7 +2,8 @@
 import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { Store, type StoreChange } from "../frameworks/sdk/index.ts";
-import { leaderJson, type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
+import { clusterTarget, queryLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { secretFor } from "./secret-input.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { shownText } from "./shown-output.ts";
@@ -108,7 +109,7 @@ async function list(store: string | undefined, prefix: string | undefined, flags
 }
 
 async function visibleStores(flags: StoreFlags): Promise<readonly ShownStore[]> {
-  const { stores } = (await leaderJson(PATH, patienceOf(flags))) as {
+  const { stores } = (await queryLeader(PATH, clusterTarget(flags))) as {
     readonly stores: readonly ShownStore[];
   };
   return stores;
@@ -181,7 +182,7 @@ async function entriesOf(
 ): Promise<readonly ShownEntry[]> {
   const whose = flags.owner === undefined ? {} : { owner: flags.owner };
   const path = `${PATH}/${encodeURIComponent(store)}?${new URLSearchParams({ ...query, ...whose })}`;
-  const { entries } = (await leaderJson(path, patienceOf(flags))) as {
+  const { entries } = (await queryLeader(path, clusterTarget(flags))) as {
     readonly entries: readonly ShownEntry[];
   };
   return [...entries].sort((a, b) => (a.key < b.key ? -1 : 1));

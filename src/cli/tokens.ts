@@ -1,13 +1,8 @@
 // `tepui tokens`: what callers show instead of a secret. The cluster keeps their hashes; a token itself is shown once.
 import { Command } from "commander";
 import { CALLER_ROLES } from "../access/callers.ts";
-import {
-  leaderJson,
-  type OperatorFlags,
-  operatorSettings,
-  patienceOf,
-  tellLeader,
-} from "./operator-client.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { wholeNumber, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
@@ -89,7 +84,7 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   const { days = 0, hours = 0 } = flags;
   const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
   const body = { principal, role: flags.role ?? null, seconds };
-  const made = JSON.parse(await tellLeader(flags, "POST", PATH, JSON.stringify(body))) as {
+  const made = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
     readonly token: string;
   };
   if (flags.json === true) printJson(made);
@@ -98,7 +93,9 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const { tokens } = (await leaderJson(PATH, patienceOf(flags))) as { readonly tokens: readonly TokenView[] };
+  const { tokens } = (await queryLeader(PATH, clusterTarget(flags))) as {
+    readonly tokens: readonly TokenView[];
+  };
   if (flags.json === true) printJson(tokens);
   else if (tokens.length === 0) print("There are none. Make one with tepui tokens create PRINCIPAL");
   else {
@@ -125,7 +122,7 @@ async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<voi
   for (const id of ids) {
     // Whoever has found a token somewhere may give it as it is.
     const short = id.replace(/^tepui_/, "").replace(/_.*/, "");
-    await tellLeader(flags, "DELETE", `${PATH}?${new URLSearchParams({ id: short })}`, undefined);
+    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: short })}`);
     print(`${short} is revoked`);
   }
 }

@@ -1,9 +1,10 @@
 // `tepui top`: what each task of the cluster uses, as its agent measures it when asked.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
-import { askAgent } from "./agent-tickets.ts";
+import { queryAgent } from "./client/agents.ts";
+import { clusterTarget } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { agentText, type ClusterTask, clusterTasks, isMeantBy } from "./cluster-tasks.ts";
-import { type OperatorFlags, operatorSettings, patienceOf } from "./operator-client.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { gathered, type Line, print, printJson, showAnew } from "./terminal.ts";
@@ -93,7 +94,7 @@ async function top(words: readonly string[], flags: TopFlags): Promise<void> {
 }
 
 async function look(words: readonly string[], flags: TopFlags): Promise<Look> {
-  const all = await clusterTasks(patienceOf(flags));
+  const all = await clusterTasks(clusterTarget(flags));
   const tasks = all.filter((task) => !task.isOver && isMeantBy(words, task));
   const measured = new Map<string, Measured>();
   const silent: string[] = [];
@@ -115,10 +116,9 @@ async function look(words: readonly string[], flags: TopFlags): Promise<Look> {
 async function containersOf(address: string | null): Promise<readonly Container[]> {
   if (address === null) throw new Error("has left the cluster");
   const call = { type: "GET_CONTAINERS", get_containers: { show_nested: true } };
-  const asked = { method: "POST", path: "/api/v1", body: JSON.stringify(call) };
-  const { status, text } = await askAgent(address, asked, true);
-  if (status !== 200) throw new Error(`cannot tell (${status} ${text})`);
-  const answer = JSON.parse(text) as { get_containers: { readonly containers?: readonly Container[] } };
+  const answer = (await queryAgent(address, "/api/v1", call, true)) as {
+    get_containers: { readonly containers?: readonly Container[] };
+  };
   return answer.get_containers.containers ?? [];
 }
 

@@ -10,6 +10,7 @@ import { LOG_LEVELS, type LogLevel } from "../host/log-levels.ts";
 import { chooseRuntime, type PreparedRuntime } from "../host/prepare-runtime.ts";
 import { newStoreKey } from "../host/store-key.ts";
 import { DEFAULT_PORTS } from "../kernel/address.ts";
+import { request } from "./client/http.ts";
 import { DEFAULT_PORT, parsePort } from "./common-settings.ts";
 import { pagesOf } from "./pages-address.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
@@ -195,7 +196,7 @@ function whereFor({ masters }: LocalCluster): readonly string[] {
 async function untilAnswered(url: string): Promise<void> {
   const deadline = performance.now() + SERVICES_PATIENCE_MS;
   while (performance.now() < deadline) {
-    const answer = await fetch(url).catch(() => undefined);
+    const answer = await request(url, { isPlain: true }).catch(() => undefined);
     if (answer !== undefined) return;
     await new Promise((resolve) => setTimeout(resolve, SERVICES_POLL_MS));
   }

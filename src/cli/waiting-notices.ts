@@ -1,7 +1,7 @@
 // Says what a task waits for as long as it is not launched: after a moment, and again whenever that is something else.
 import type { Framework } from "../frameworks/sdk/index.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
-import { getJson } from "./api-client.ts";
+import { requestJson } from "./client/http.ts";
 import { tell } from "./terminal.ts";
 import { waitingFor } from "./waiting-text.ts";
 
@@ -45,7 +45,7 @@ export class WaitingNotices {
     const [leader, subject] = [this.#framework.leader(), this.#framework.id()];
     if (leader === undefined || subject === undefined) return null;
     const query = new URLSearchParams({ subject, wanted: this.#needs });
-    const [report] = (await getJson(`http://${leader}/tepui/v1/why?${query}`)) as Readable<WhyReport>[];
+    const [report] = (await requestJson(`http://${leader}/tepui/v1/why?${query}`)) as Readable<WhyReport>[];
     return report === undefined ? null : waitingFor(report);
   }
 }

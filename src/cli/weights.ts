@@ -1,12 +1,7 @@
 // `tepui weights`: how much of what is contended each role is due.
 import { Command, InvalidArgumentError } from "commander";
-import {
-  type OperatorFlags,
-  operatorOrder,
-  operatorSettings,
-  operatorView,
-  patienceOf,
-} from "./operator-client.ts";
+import { clusterTarget, operatorQuery, operatorUpdate } from "./client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
@@ -72,12 +67,12 @@ async function list(flags: OperatorFlags): Promise<void> {
 
 async function set(weights: readonly WeightView[], flags: OperatorFlags): Promise<void> {
   const call = { type: "UPDATE_WEIGHTS", update_weights: { weight_infos: weights } };
-  await operatorOrder(call, patienceOf(flags), { repeatable: true, look: "tepui weights list" });
+  await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: "tepui weights list" });
   await list(flags);
 }
 
 async function weightViews(flags: OperatorFlags): Promise<readonly WeightView[]> {
-  const answer = (await operatorView({ type: "GET_WEIGHTS" }, patienceOf(flags))) as {
+  const answer = (await operatorQuery({ type: "GET_WEIGHTS" }, clusterTarget(flags))) as {
     readonly get_weights?: { readonly weight_infos?: readonly WeightView[] };
   };
   return answer.get_weights?.weight_infos ?? [];

@@ -13,10 +13,11 @@ import { isTerminal } from "../state/statuses.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
 import { answerTo } from "./agreement.ts";
 import { parseNeeds } from "./amounts.ts";
+import { RejectedError } from "./client/http.ts";
+import { queryLeader } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
 import { lastIndexBy, MOMENT_FORMS, type Moment, parseMoment } from "./moments.ts";
-import { leaderJson, Refused } from "./operator-client.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
@@ -148,7 +149,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
     at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
   const ask = (path: string, query: Readonly<Record<string, string>>) => {
     const patience = { masters: master, deadlineMs: performance.now() + LEADER_PATIENCE_MS };
-    return leaderJson(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...then })}`, patience);
+    return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...then })}`, patience);
   };
   return {
     async reports(subject, needs) {
@@ -159,7 +160,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
         // An entry without a framework holds only a diagnosis.
         return reports.filter((report) => "framework" in report);
       } catch (error) {
-        if (!(error instanceof Refused)) throw error;
+        if (!(error instanceof RejectedError)) throw error;
         throw new NothingCalled(`${error.message}; tepui state shows what there is`, { cause: error });
       }
     },

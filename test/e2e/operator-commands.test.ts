@@ -101,5 +101,5 @@ test("help shows examples, and nobody there is an error that says what to do", a
   }
   const nobody = await tepui(["roles", "--master", "127.0.0.1:1"]);
   expect(nobody).toMatchObject({ code: 1, stdout: "" });
-  expect(nobody.stderr).toContain("give one with --master host:port");
+  expect(nobody.stderr).toContain("set its address with --master host:port");
 });

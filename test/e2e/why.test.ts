@@ -75,7 +75,7 @@ test("who hoards, who refused, what does not fit: now, and later from the log", 
 
 test("what is asked wrongly says what to do", async () => {
   const unknown = await tepui(["why", "nobody", "--master", "127.0.0.1:1"]);
-  expect(unknown.stderr).toContain("give one with --master host:port");
+  expect(unknown.stderr).toContain("set its address with --master host:port");
 });
 
 async function ask(...words: string[]): Promise<string> {

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { statusOfAny } from "../../../src/cli/api-client.ts";
+import { fetchAnyStatus } from "../../../src/cli/client/masters.ts";
 
 test("what is wrong with all masters is said once", async () => {
   const servers = [1, 2].map(() =>
@@ -16,8 +16,8 @@ test("what is wrong with all masters is said once", async () => {
         ),
     ),
   );
-  await expect(statusOfAny(masters)).rejects.toThrow(
-    `no master answers (${masters.join(", ")}: answered 400 speak HTTPS); give one with --master host:port`,
+  await expect(fetchAnyStatus(masters)).rejects.toThrow(
+    `cannot reach a master (${masters.join(", ")}: HTTP 400 speak HTTPS); set its address with --master host:port`,
   );
   for (const server of servers) server.close();
 });

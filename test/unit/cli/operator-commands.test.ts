@@ -3,7 +3,8 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { amountsText, parseAmounts } from "../../../src/cli/amounts.ts";
-import { operatorOrder, operatorView, Refused } from "../../../src/cli/operator-client.ts";
+import { RejectedError } from "../../../src/cli/client/http.ts";
+import { operatorQuery, operatorUpdate } from "../../../src/cli/client/masters.ts";
 import { quotaTable, refusalText } from "../../../src/cli/quota.ts";
 import { type RoleView, rolesTable } from "../../../src/cli/roles.ts";
 import { parseWeight } from "../../../src/cli/weights.ts";
@@ -104,27 +105,27 @@ describe("an order", () => {
     return { patience: { masters: [address], deadlineMs: performance.now() + 30_000 }, calls };
   }
 
-  const twice = { repeatable: true, look: "look" };
-  const once = { repeatable: false, look: "tepui quota list" };
+  const twice = { idempotent: true, checkWith: "look" };
+  const once = { idempotent: false, checkWith: "tepui quota list" };
 
   it("is said again to whoever leads then, if that does no harm", async () => {
     const { patience, calls } = await master([307, ""], [503, "lost"], null, [200, ""]);
-    await operatorOrder({ type: "X" }, patience, twice);
+    await operatorUpdate({ type: "X" }, patience, twice);
     expect(calls).toEqual(Array.from({ length: 4 }, () => '{"type":"X"}'));
   });
 
   it("that must not be said twice says how to look whether it was done", async () => {
     const { patience } = await master([307, ""], null);
-    await expect(operatorOrder({}, patience, once)).rejects.toThrow("look with `tepui quota list`");
+    await expect(operatorUpdate({}, patience, once)).rejects.toThrow("check with `tepui quota list`");
   });
 
   it("that is refused fails with the master's words", async () => {
     const { patience } = await master([400, "no such role"]);
-    await expect(operatorOrder({}, patience, twice)).rejects.toThrow(new Refused("no such role"));
+    await expect(operatorUpdate({}, patience, twice)).rejects.toThrow(new RejectedError("no such role"));
   });
 
   it("that asks only is asked again", async () => {
     const { patience } = await master(null, [503, ""], [200, '{"a":1}']);
-    expect(await operatorView({}, patience)).toEqual({ a: 1 });
+    expect(await operatorQuery({}, patience)).toEqual({ a: 1 });
   });
 });

@@ -1,9 +1,9 @@
 // No environment variable means two things, and no error message repeats a credential.
 import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
+import { refusalText } from "../../../src/cli/client/services.ts";
 import { COMMANDS } from "../../../src/cli/commands.ts";
 import { redacted } from "../../../src/cli/redacted.ts";
-import { refusalText } from "../../../src/cli/service-client.ts";
 import { variableOf } from "../../../src/cli/setting-variables.ts";
 
 const LOGIN = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];

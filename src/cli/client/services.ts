@@ -1,13 +1,10 @@
 // The services' REST API, for the commands of `tepui service`: found at the address that is given, or by asking the masters.
 import { setTimeout as sleep } from "node:timers/promises";
-import { InvalidArgumentError } from "commander";
-import type { Detail, RefusalBody } from "../frameworks/services/definitions/index.ts";
-import { addressText, DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
-import { type Answer, ask, Denied } from "./api-client.ts";
-import { mastersSetting } from "./common-settings.ts";
-import { withFeatureHint } from "./feature-hint.ts";
-import { leaderJson } from "./operator-client.ts";
-import type { Setting } from "./settings.ts";
+import type { Detail, RefusalBody } from "../../frameworks/services/definitions/index.ts";
+import { withFeatureHint } from "../feature-hint.ts";
+import { AccessDeniedError, type HttpResponse, isAccessDenied, RejectedError, request } from "./http.ts";
+import { type ClusterTarget, queryLeader } from "./masters.ts";
+import type { ServiceFlags } from "./settings.ts";
 
 const PATIENCE_MS = 15_000;
 /** Another process may have to take over first, which takes longest if the leading master went down with the active one. */
@@ -19,34 +16,8 @@ const UPTIME = "master/uptime_secs";
 /** By which masters, and `tepui ps`, know the services. */
 export const FRAMEWORK = "marathon";
 
-export const serviceSettings: readonly Setting[] = [
-  {
-    flags: "--services <host:port>",
-    description:
-      "address of the services' API, port 8080 if none is said; several with commas; any of them will do",
-    defaultText: "what the masters say",
-    separator: ",",
-    parse: parseServicesAddress,
-  },
-  mastersSetting,
-];
-
-export const jsonSetting: Setting = { flags: "--json", description: "what is shown as JSON" };
-
-export interface ServiceFlags {
-  readonly services?: readonly string[];
-  readonly master: readonly string[];
-  readonly json?: boolean;
-}
-
-function parseServicesAddress(text: string): string {
-  const address = readAddress(text, DEFAULT_PORTS.services);
-  if (address.ok) return addressText(address.value);
-  throw new InvalidArgumentError(`${address.error}.`);
-}
-
 export interface ServicesClient {
-  /** @throws NotThere, Refused, or Error if nobody answers */
+  /** @throws NotFoundError, RejectedError, or Error if nobody answers */
   readonly get: <Shown>(path: string) => Promise<Shown>;
   /** Said once: who gets no answer has to look whether it was done. @throws as `get` */
   readonly send: <Shown>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<Shown>;
@@ -56,10 +27,10 @@ export async function servicesClient(flags: ServiceFlags): Promise<ServicesClien
   let addresses = flags.services ?? [await addressFromMasters(flags.master)];
   let active = 0;
   const at = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
-  const get = async (path: string): Promise<Answer> => {
+  const get = async (path: string): Promise<HttpResponse> => {
     let deadlineMs: number | undefined;
     for (;;) {
-      const answer = await ask(at(path), "GET", undefined).catch((error: Error) => error);
+      const answer = await request(at(path)).catch((error: Error) => error);
       if (!(answer instanceof Error) && answer.status !== 503) return answer;
       deadlineMs ??= performance.now() + TAKEOVER_MS;
       active++;
@@ -84,8 +55,7 @@ export async function servicesClient(flags: ServiceFlags): Promise<ServicesClien
     get: async <Shown>(path: string) => shownIn<Shown>(await get(path)),
     async send<Shown>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");
-      const text = body === undefined ? undefined : JSON.stringify(body);
-      return shownIn<Shown>(await ask(at(path), method, text, PATIENCE_MS));
+      return shownIn<Shown>(await request(at(path), { method, body, timeoutMs: PATIENCE_MS }));
     },
   };
 }
@@ -102,7 +72,7 @@ interface FrameworksShown {
 async function addressFromMasters(masters: readonly string[]): Promise<string> {
   for (;;) {
     const patience = { masters, deadlineMs: performance.now() };
-    const { frameworks } = (await leaderJson("/frameworks", patience)) as FrameworksShown;
+    const { frameworks } = (await queryLeader("/frameworks", patience)) as FrameworksShown;
     const named = frameworks.filter(({ name }) => name === FRAMEWORK);
     // Any framework can take this name, and would be sent the user's credentials.
     const trusted = named.filter(({ principal }) => principal === "services");
@@ -117,31 +87,28 @@ async function addressFromMasters(masters: readonly string[]): Promise<string> {
   }
 }
 
-/** The list of frameworks omits the services for a user who may view none. Their own refusal names the rule. @throws Denied */
-async function refuseIfHidden(patience: Parameters<typeof leaderJson>[1]): Promise<void> {
-  await leaderJson("/tepui/v1/pass/services/v2/deployments", patience).catch((error: unknown) => {
-    if (error instanceof Denied) throw new Denied(messageIn(error.message));
+/** The list of frameworks omits the services for a user who may view none. Their own refusal names the rule. @throws AccessDeniedError */
+async function refuseIfHidden(patience: ClusterTarget): Promise<void> {
+  await queryLeader("/tepui/v1/pass/services/v2/deployments", patience).catch((error: unknown) => {
+    if (error instanceof AccessDeniedError) throw new AccessDeniedError(messageIn(error.message));
   });
 }
 
 /** Its services may be about to begin. */
-async function isNew(patience: Parameters<typeof leaderJson>[1]): Promise<boolean> {
-  const metrics = await leaderJson("/metrics/snapshot", patience).catch(() => ({}));
+async function isNew(patience: ClusterTarget): Promise<boolean> {
+  const metrics = await queryLeader("/metrics/snapshot", patience).catch(() => ({}));
   const { [UPTIME]: seconds = Number.POSITIVE_INFINITY } = metrics as Readonly<Record<string, number>>;
   return seconds < START_SECONDS_MAX;
 }
 
 /** There is no such app, pod, group or version. */
-export class NotThere extends Error {}
+export class NotFoundError extends Error {}
 
-/** What the services have against it, in words for people. */
-export class ServicesRefused extends Error {}
-
-function shownIn<Shown>({ status, text }: Answer): Shown {
+function shownIn<Shown>({ status, text }: HttpResponse): Shown {
   if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as Shown;
-  if (status === 401 || status === 403) throw new Denied(messageIn(text));
+  if (isAccessDenied(status)) throw new AccessDeniedError(messageIn(text));
   const message = messageIn(text);
-  throw status === 404 ? new NotThere(message) : new ServicesRefused(message);
+  throw status === 404 ? new NotFoundError(message) : new RejectedError(message);
 }
 
 function messageIn(text: string): string {

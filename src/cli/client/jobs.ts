@@ -1,6 +1,6 @@
 // Jobs over the services' REST API, as the commands of `tepui job` look at them.
 import { setTimeout as sleep } from "node:timers/promises";
-import { NotThere, type ServicesClient } from "./service-client.ts";
+import { NotFoundError, type ServicesClient } from "./services.ts";
 
 export interface JobShown {
   readonly id: string;
@@ -75,10 +75,12 @@ export function allJobs(client: ServicesClient): Promise<readonly JobShown[]> {
   return client.get(`/v1/jobs?${WITH_RUNS}`);
 }
 
-/** With its runs. @throws NotThere */
+/** With its runs. @throws NotFoundError */
 export async function jobCalled(client: ServicesClient, name: string): Promise<JobShown> {
   return await client.get<JobShown>(jobPath(name, `?${WITH_RUNS}`)).catch((error: unknown) => {
-    throw error instanceof NotThere ? new NotThere(`no job is called ${name}; see tepui job ls`) : error;
+    throw error instanceof NotFoundError
+      ? new NotFoundError(`no job is called ${name}; see tepui job ls`)
+      : error;
   });
 }
 

@@ -1,0 +1,130 @@
+// The CLI's HTTP client: TLS, credentials, timeouts, retries and errors. The other files in this directory are typed
+// functions on top of it. Redirects are not followed, because a client that gets one looks up the new leader instead.
+import type { ClientRequest, IncomingMessage } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { authorizationHeaders } from "../../contract/authorization.ts";
+import { requestCluster, trustFromEnvironment } from "../../contract/cluster-request.ts";
+
+const DEFAULT_TIMEOUT_MS = 5_000;
+const RETRY_INTERVAL_MS = 200;
+const RESPONSE_BYTES_MAX = 512 * 1024 * 1024;
+const JSON_HEADERS = { "Content-Type": "application/json", Accept: "application/json" };
+
+export type HttpHeaders = Readonly<Record<string, string>>;
+
+export interface RequestOptions {
+  /** Default: POST if there is a body, otherwise GET. */
+  readonly method?: string;
+  /** Sent as JSON, unless it is a Uint8Array. */
+  readonly body?: unknown;
+  readonly headers?: HttpHeaders;
+  /** Headers that authenticate the request. Default: the user's token or password. */
+  readonly credentials?: HttpHeaders;
+  /** Plain HTTP without credentials, even on a secured cluster. */
+  readonly isPlain?: boolean;
+  /** How long the connection may be idle. 0 means no limit. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface HttpResponse {
+  readonly url: string;
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Authentication or authorization failed (401 or 403). */
+export class AccessDeniedError extends Error {}
+
+/** The request is invalid or conflicts with the cluster's state. */
+export class RejectedError extends Error {}
+
+/** Starts a request. The caller writes the body and ends it. */
+export function openRequest(url: string, options: RequestOptions): ClientRequest {
+  const { body, isPlain = false, timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
+  const method = options.method ?? (body === undefined ? "GET" : "POST");
+  const credentials = isPlain ? {} : (options.credentials ?? authorizationHeaders());
+  const headers = { ...credentials, ...(isJson(body) ? JSON_HEADERS : {}), ...options.headers };
+  // No keep-alive: an idle connection would keep the process from exiting. The `timeout` option, unlike
+  // `setTimeout()`, also covers connecting, which takes two minutes to fail if the host is down.
+  const settings = { method, headers, agent: false, timeout: timeoutMs, signal };
+  return requestCluster(url, settings, undefined, isPlain ? null : trustFromEnvironment());
+}
+
+function isJson(body: unknown): boolean {
+  return body !== undefined && !(body instanceof Uint8Array);
+}
+
+/** Resolves as soon as the response headers arrive, whatever the status. */
+export function requestStream(url: string, options: RequestOptions = {}): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const outgoing = openRequest(url, options);
+    let incoming: IncomingMessage | undefined;
+    outgoing.once("response", (response) => {
+      incoming = response;
+      resolve(response);
+    });
+    outgoing.once("timeout", () => (incoming ?? outgoing).destroy(new Error("request timed out")));
+    outgoing.on("error", reject);
+    outgoing.end(isJson(options.body) ? JSON.stringify(options.body) : options.body);
+  });
+}
+
+/** Reads the whole response, whatever the status. @throws Error with the URL if the request fails or times out */
+export async function request(url: string, options: RequestOptions = {}): Promise<HttpResponse> {
+  try {
+    const response = await requestStream(url, options);
+    return { url, status: response.statusCode ?? 0, text: (await readBody(response)).toString("utf8") };
+  } catch (error) {
+    throw new Error(`${url}: ${(error as Error).message || "connection failed"}`);
+  }
+}
+
+export async function readBody(response: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > RESPONSE_BYTES_MAX) throw new Error("the response is too large");
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+export async function requestJson(url: string, options: RequestOptions = {}): Promise<unknown> {
+  return JSON.parse(expectOk(await request(url, options)));
+}
+
+/** Returns the body of a 200 response. @throws AccessDeniedError, RejectedError or Error for any other status */
+export function expectOk({ url, status, text }: HttpResponse): string {
+  if (status === 200) return text;
+  // The body of a client error is written for the user.
+  const isExplained = status >= 400 && status < 500 && text !== "";
+  const message = isExplained ? text : `${url}: HTTP ${status} ${text}`.trimEnd();
+  if (isAccessDenied(status)) throw new AccessDeniedError(message);
+  throw status === 400 || status === 404 ? new RejectedError(message) : new Error(message);
+}
+
+export function isAccessDenied(status: number | undefined): boolean {
+  return status === 401 || status === 403;
+}
+
+/** Returned by an attempt to make `retryUntil` try again. */
+export class Retry {
+  /** The error message if the deadline has passed. */
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}
+
+/** Makes at least one attempt. @param deadlineMs on the `performance.now()` clock */
+export async function retryUntil<T>(deadlineMs: number, attempt: () => Promise<T | Retry>): Promise<T> {
+  for (;;) {
+    const result = await attempt();
+    if (!(result instanceof Retry)) return result;
+    if (performance.now() > deadlineMs) throw new Error(result.reason);
+    await sleep(RETRY_INTERVAL_MS);
+  }
+}

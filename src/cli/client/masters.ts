@@ -1,0 +1,174 @@
+// Requests to masters: finds the leader, and retries while the cluster elects a new one.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { MasterStatus } from "../status.ts";
+import {
+  AccessDeniedError,
+  expectOk,
+  type HttpResponse,
+  isAccessDenied,
+  RejectedError,
+  type RequestOptions,
+  Retry,
+  request,
+  retryUntil,
+} from "./http.ts";
+
+const STATUS_PATH = "/tepui/v1/status";
+const OPERATOR_PATH = "/api/v1";
+/** A host that is down does not refuse connections, so the next master is tried after this delay instead of the timeout. */
+const HEDGE_MS = 500;
+/** Shorter than the default, because members that are down are expected here. */
+const MEMBER_TIMEOUT_MS = 3_000;
+
+export interface ClusterTarget {
+  readonly masters: readonly string[];
+  /** When to stop waiting for a leader, on the `performance.now()` clock. */
+  readonly deadlineMs: number;
+}
+
+/** @param flags `timeout` is in seconds */
+export function clusterTarget(flags: {
+  readonly master: readonly string[];
+  readonly timeout: number;
+}): ClusterTarget {
+  return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1_000 };
+}
+
+/** The status of the first master that responds. @throws AccessDeniedError, or Error if no master responds */
+export async function fetchAnyStatus(masters: readonly string[]): Promise<MasterStatus> {
+  const mastersByFailure = new Map<string, string[]>();
+  const done = new AbortController();
+  const pending = new Set<Promise<MasterStatus | undefined>>();
+  const attempt = (master: string): void => {
+    const status = fetchStatus(master, { signal: done.signal }).catch((error: Error) => {
+      if (error instanceof AccessDeniedError) throw error;
+      // Without the address, masters that fail in the same way share one entry.
+      const reason = error.message
+        .replace(`http://${master}${STATUS_PATH}: `, "")
+        .replace(` ${master}`, "")
+        .trim();
+      mastersByFailure.set(reason, [...(mastersByFailure.get(reason) ?? []), master]);
+      pending.delete(status);
+      return undefined;
+    });
+    pending.add(status);
+  };
+  try {
+    for (const untried = [...masters]; untried.length + pending.size > 0; ) {
+      const next = untried.shift();
+      if (next !== undefined) attempt(next);
+      const hedge = untried.length === 0 ? [] : [sleep(HEDGE_MS, undefined, { ref: false })];
+      const status = await Promise.race([...pending, ...hedge]);
+      if (status !== undefined) return status;
+    }
+  } finally {
+    done.abort();
+  }
+  const reasons = [...mastersByFailure].map(([reason, failed]) => `${failed.join(", ")}: ${reason}`);
+  throw new Error(`cannot reach a master (${reasons.join("; ")}); set its address with --master host:port`);
+}
+
+/** Null if the master does not respond. */
+export function fetchMemberStatus(master: string): Promise<MasterStatus | null> {
+  return fetchStatus(master, { timeoutMs: MEMBER_TIMEOUT_MS }).catch(() => null);
+}
+
+async function fetchStatus(master: string, options: RequestOptions): Promise<MasterStatus> {
+  const { status, text } = await request(`http://${master}${STATUS_PATH}`, options);
+  if (status === 200) return JSON.parse(text) as MasterStatus;
+  throw isAccessDenied(status) ? new AccessDeniedError(text) : new Error(`HTTP ${status} ${text}`);
+}
+
+/** `host:port` of the leader's API, or null if the master knows no leader. */
+export function leaderApi(status: MasterStatus): string | null {
+  return status.leader?.apiAddress ?? null;
+}
+
+/** `host:port` of the leader's API. @throws Error if no master responds, or no leader is elected in time */
+export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<string> {
+  return retryUntil(deadlineMs, async () => {
+    const status = await fetchAnyStatus(masters);
+    const candidates = new Set([
+      leaderApi(status) ?? "",
+      ...masters,
+      ...status.members.map(({ apiAddress }) => apiAddress),
+    ]);
+    candidates.delete("");
+    for (const api of candidates) if ((await fetchMemberStatus(api))?.ready === true) return api;
+    return new Retry(
+      "the cluster has no leader: a majority of the voters must be up and able to reach each other (see tepui state)",
+    );
+  });
+}
+
+/**
+ * Sends a request to the current leader until `handle` returns something other than Retry.
+ * @param handle gets null if the request failed or timed out
+ */
+export function retryOnLeader<T>(
+  target: ClusterTarget,
+  path: string,
+  options: RequestOptions,
+  handle: (response: HttpResponse | null) => T | Retry,
+): Promise<T> {
+  return retryUntil(target.deadlineMs, async () => {
+    const leader = await findLeader(target);
+    return handle(await request(`http://${leader}${path}`, options).catch(() => null));
+  });
+}
+
+/** A read-only request, retried across leader changes. @throws as `findLeader` and `expectOk` */
+export function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
+  return retryOnLeader<unknown>(target, path, { body }, (response) =>
+    response === null || hasLostLeadership(response)
+      ? new Retry("the leader is not responding")
+      : JSON.parse(expectOk(response)),
+  );
+}
+
+/** Sends a request exactly once and returns the response body. @throws as `findLeader` and `expectOk` */
+export async function sendToLeader(
+  target: ClusterTarget,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<string> {
+  return expectOk(await request(`http://${await findLeader(target)}${path}`, { method, body }));
+}
+
+/** A read-only call of Mesos' operator API. */
+export function operatorQuery(call: object, target: ClusterTarget): Promise<unknown> {
+  return queryLeader(OPERATOR_PATH, target, call);
+}
+
+/**
+ * A call of Mesos' operator API that changes the state. If the leader is lost before it responds, the call is retried only if it is idempotent.
+ * @param checkWith the command that shows whether the change was applied
+ * @throws RejectedError with the master's message, or Error
+ */
+export function operatorUpdate(
+  call: object,
+  target: ClusterTarget,
+  { idempotent, checkWith }: { readonly idempotent: boolean; readonly checkWith: string },
+): Promise<void> {
+  return retryOnLeader(target, OPERATOR_PATH, { body: call }, (response) => {
+    if (response?.status === 200 || response?.status === 202) return undefined;
+    if (response !== null && !hasLostLeadership(response)) throw new RejectedError(response.text);
+    // Only a redirect guarantees that the call was not applied.
+    if (response?.status !== 307 && !idempotent) throw unknownOutcomeError(checkWith);
+    return NOT_ACCEPTED;
+  });
+}
+
+export const NOT_ACCEPTED: Retry = new Retry("timed out waiting for a leader to accept the request");
+
+export function unknownOutcomeError(checkWith: string): Error {
+  return new Error(
+    `the leader was lost before it confirmed the change; check with \`${checkWith}\` and retry if needed`,
+  );
+}
+
+/** The master is no longer the leader, or a majority did not confirm its response. */
+export function hasLostLeadership({ status }: HttpResponse): boolean {
+  return status === 307 || status === 503;
+}

@@ -1,0 +1,83 @@
+// Reads and changes the Raft membership of the masters.
+import { expectOk, Retry } from "./http.ts";
+import {
+  type ClusterTarget,
+  hasLostLeadership,
+  NOT_ACCEPTED,
+  retryOnLeader,
+  unknownOutcomeError,
+} from "./masters.ts";
+
+const PATH = "/tepui/v1/members";
+/** The leader responds once the change is committed. A leader that cannot commit steps down much earlier. */
+const CHANGE_TIMEOUT_MS = 60_000;
+const BUSY = new Retry(
+  "another membership change is still in progress; check that a majority of the voters are up",
+);
+
+export interface Member {
+  readonly id: string;
+  readonly raftAddress: string;
+  readonly apiAddress: string;
+  readonly kind: "voter" | "leaving" | "learner";
+  readonly progress: { readonly match: number; readonly state: string; readonly healing: boolean } | null;
+}
+
+export interface MembersView {
+  readonly leader: string;
+  readonly lastIndex: number;
+  readonly groupId: string | null;
+  readonly members: readonly Member[];
+}
+
+export type MembershipChange =
+  | {
+      readonly kind: "add-learner";
+      readonly id: string;
+      readonly raftAddress: string;
+      readonly apiAddress: string;
+    }
+  | { readonly kind: "promote" | "remove"; readonly id: string }
+  | { readonly kind: "transfer"; readonly id?: string };
+
+export type MembershipResult =
+  | { readonly kind: "done"; readonly answer: unknown }
+  | { readonly kind: "refused"; readonly reason: string };
+
+/** Retries while the responding leader has been removed but has not yet transferred leadership. */
+export function fetchMembers(target: ClusterTarget): Promise<MembersView> {
+  return retryOnLeader(target, PATH, {}, (response) => {
+    if (response === null) return new Retry("the leader is not responding");
+    const view = response.status === 200 ? (JSON.parse(response.text) as MembersView) : null;
+    if (view?.members.some(({ id }) => id === view.leader)) return view;
+    return new Retry(`${response.url}: HTTP ${response.status} ${response.text}`);
+  });
+}
+
+/** Waits for any other membership change to finish. @throws Error on timeout, or if the outcome is unknown */
+export function changeMembers(change: MembershipChange, target: ClusterTarget): Promise<MembershipResult> {
+  return retryOnLeader<MembershipResult>(
+    target,
+    PATH,
+    { body: change, timeoutMs: CHANGE_TIMEOUT_MS },
+    (response) => {
+      const reason =
+        response?.status === 409 || response?.status === 503 ? rejectionReason(response.text) : null;
+      if (response === null || (response.status === 503 && reason !== null))
+        throw unknownOutcomeError("tepui members list");
+      if (hasLostLeadership(response)) return NOT_ACCEPTED;
+      if (reason === "busy") return BUSY;
+      if (reason !== null) return { kind: "refused", reason };
+      return { kind: "done", answer: JSON.parse(expectOk(response)) };
+    },
+  );
+}
+
+function rejectionReason(text: string): string | null {
+  try {
+    const refused = (JSON.parse(text) as { refused?: unknown }).refused;
+    return typeof refused === "string" ? refused : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,48 @@
+// The flags shared by the commands that call the masters or the services API.
+import { InvalidArgumentError } from "commander";
+import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
+import { mastersSetting } from "../common-settings.ts";
+import { type Setting, wholeNumber } from "../settings.ts";
+
+export const jsonSetting: Setting = { flags: "--json", description: "print the result as JSON" };
+
+export const operatorSettings: readonly Setting[] = [
+  mastersSetting,
+  jsonSetting,
+  {
+    flags: "--timeout <seconds>",
+    description: "how long to wait for a leader",
+    default: 10,
+    parse: wholeNumber(1, 1_000_000),
+  },
+];
+
+export interface OperatorFlags {
+  readonly master: readonly string[];
+  readonly json?: boolean;
+  readonly timeout: number;
+}
+
+export const serviceSettings: readonly Setting[] = [
+  {
+    flags: "--services <host:port>",
+    description:
+      "address of the services' API, port 8080 if none is said; several with commas; any of them will do",
+    defaultText: "what the masters say",
+    separator: ",",
+    parse: parseServicesAddress,
+  },
+  mastersSetting,
+];
+
+export interface ServiceFlags {
+  readonly services?: readonly string[];
+  readonly master: readonly string[];
+  readonly json?: boolean;
+}
+
+function parseServicesAddress(text: string): string {
+  const address = readAddress(text, DEFAULT_PORTS.services);
+  if (address.ok) return addressText(address.value);
+  throw new InvalidArgumentError(`${address.error}.`);
+}
