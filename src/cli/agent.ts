@@ -92,13 +92,14 @@ const settings: readonly Setting[] = [
   {
     flags: "--image-disk-headroom <share>",
     description:
-      "images that nothing uses are removed when less of the disk under --image-folder is free, such as 0.1; they come back " +
+      "images that nothing uses are removed when less of the disk under --image-dir is free, such as 0.1; they come back " +
       "when a task needs them",
     defaultText: "they stay",
     parse: share,
   },
   {
-    flags: "--image-folder <path>",
+    flags: "--image-dir <path>",
+    formerName: "image-folder",
     description: "where containerd keeps its images",
     default: "/var/lib/containerd",
   },
@@ -156,7 +157,7 @@ interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAc
   readonly registryHosts: string;
   readonly dockerConfig?: string;
   readonly imageDiskHeadroom?: number;
-  readonly imageFolder: string;
+  readonly imageDir: string;
   readonly enforceContainerDiskQuota?: boolean;
   readonly containerDiskWatchInterval: number;
   readonly resources?: string;
@@ -208,6 +209,8 @@ async function run(flags: AgentFlags): Promise<void> {
     tracer,
     logFile: flags.externalLogFile ?? null,
     flags: shownOfAgent({
+      // The former name of --image-dir, for clients that read it from /flags.
+      imageFolder: flags.imageDir,
       ...flags,
       fetcherCacheDir: fetcherCache.folder,
       ...(joined === null ? {} : { join: "***" }),
@@ -244,7 +247,7 @@ function runtimeOf(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"]
         ? null
         : {
             headroom: flags.imageDiskHeadroom,
-            folder: flags.imageFolder,
+            folder: flags.imageDir,
             intervalMs: IMAGES_LOOKED_AT_MS,
             excluded: [],
           },

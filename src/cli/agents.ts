@@ -64,13 +64,10 @@ export function agentsCommand(): Command {
   const command = new Command("agents").description(
     "show agents, let new ones join, take them out of the offers and drain them",
   );
-  add(
-    command,
-    "list",
-    "agents, whether they are offered, and how many tasks they have",
-    "tepui agents list",
-    [watchSetting, ...operatorSettings],
-  ).action(watched(list));
+  add(command, "list", "agents, whether they are offered, and how many tasks they have", [
+    watchSetting,
+    ...operatorSettings,
+  ]).action(watched(list));
   withSettings(
     command
       .command("invite")
@@ -78,20 +75,10 @@ export function agentsCommand(): Command {
       .action(invite),
     inviteSettings,
   );
-  add(
-    command,
-    "deactivate",
-    "offer nothing more of an agent; what runs on it goes on",
-    "tepui agents deactivate host-7",
-  )
+  add(command, "deactivate", "offer nothing more of an agent; what runs on it goes on")
     .argument(WHICH, WHICH_TEXT)
     .action((which: string, flags: OperatorFlags) => order("DEACTIVATE_AGENT", which, {}, flags, true));
-  add(
-    command,
-    "reactivate",
-    "offer an agent again that was deactivated or has been drained",
-    "tepui agents reactivate host-7",
-  )
+  add(command, "reactivate", "offer an agent again that was deactivated or has been drained")
     .argument(WHICH, WHICH_TEXT)
     .action((which: string, flags: OperatorFlags) => order("REACTIVATE_AGENT", which, {}, flags, false));
   add(
@@ -99,7 +86,6 @@ export function agentsCommand(): Command {
     "drain",
     "offer nothing more of an agent and end its tasks, which their frameworks start elsewhere; said again, it changes " +
       "how an agent drains",
-    "tepui agents drain host-7 --max-grace 60 --wait 300",
     drainSettings,
   )
     .argument(WHICH, WHICH_TEXT)
@@ -108,7 +94,6 @@ export function agentsCommand(): Command {
     command,
     "mark-gone",
     "an agent will never come back: its tasks are told so, and it is shut down if it is there",
-    "tepui agents mark-gone host-7",
   )
     .alias("gone")
     .argument(WHICH, WHICH_TEXT)
@@ -117,7 +102,6 @@ export function agentsCommand(): Command {
     command,
     "release",
     "let an agent's id be taken over with another certificate, as by a machine that was built anew",
-    "tepui agents release host-7",
   )
     .argument(WHICH, WHICH_TEXT)
     .action(release);
@@ -128,13 +112,9 @@ function add(
   parent: Command,
   name: string,
   description: string,
-  example: string,
   settings: readonly Setting[] = operatorSettings,
 ): Command {
-  const command = parent
-    .command(name)
-    .description(description)
-    .addHelpText("after", `\nExample:\n  ${example}\n`);
+  const command = parent.command(name).description(description);
   return withSettings(command, settings);
 }
 

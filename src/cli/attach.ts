@@ -20,7 +20,7 @@ export function attachCommand(): Command {
     .argument("<task>", "its id, its name, or a part of one that no other task has")
     .addHelpText(
       "after",
-      "\nA task without a terminal takes no input: Ctrl-C leaves it, and it runs on.\n\nExample:\n  tepui attach web\n",
+      "\nA task without a terminal takes no input. Ctrl-C detaches and leaves the task running.",
     );
   return withSettings(command, [
     { flags: "--no-stdin", description: "look on, and type nothing" },

@@ -16,8 +16,7 @@ interface Verdict {
 export function canICommand(): Command {
   const command = new Command("can-i")
     .description("say whether you may do something, and which rule says so; ends with 1 if you may not")
-    .argument("<words...>", "such as: kill task web; or a permission of the ACLs and what it is for")
-    .addHelpText("after", "\nExamples:\n  tepui can-i kill task web\n  tepui can-i update_weights eng\n");
+    .argument("<words...>", "such as: kill task web; or a permission of the ACLs and what it is for");
   return withSettings(command, operatorSettings).action(canI);
 }
 

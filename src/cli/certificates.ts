@@ -39,7 +39,6 @@ export function certificatesCommand(): Command {
         "withdraw certificates: masters and agents refuse them from then on, and end their connections",
       )
       .argument("<certificate...>", "its file, or its id or name in `tepui certificates list`")
-      .addHelpText("after", "\nExample:\n  tepui certificates revoke agent:a3\n")
       .action(revoke),
     operatorSettings,
   );

@@ -5,7 +5,8 @@ import { type Candidate, namesOf } from "./completion-names.ts";
 /** Of the list of all commands. */
 export interface Listed {
   readonly name: string;
-  readonly description: string;
+  readonly formerName?: string;
+  readonly summary: string;
   load(): Promise<Command>;
 }
 
@@ -26,8 +27,8 @@ async function allAfter(
 ): Promise<readonly Candidate[]> {
   const name = before.find((word) => !word.startsWith("-"));
   if (name === undefined || (name === "help" && before.length === 1))
-    return [...commands.map((each) => ({ word: each.name, text: each.description })), HELP];
-  const entry = commands.find((each) => each.name === name);
+    return [...commands.map((each) => ({ word: each.name, text: each.summary })), HELP];
+  const entry = commands.find((each) => each.name === name || each.formerName === name);
   if (entry === undefined || before.includes("--")) return [];
   const { command, rest } = within(await entry.load(), before.slice(before.indexOf(name) + 1));
   const options = command.options.filter(({ hidden }) => !hidden);

@@ -8,19 +8,11 @@ const SHELLS = ["bash", "zsh", "fish"] as const;
 
 type Shell = (typeof SHELLS)[number];
 
-const EXAMPLES = `
-To have it in every new shell, one line for each:
-  echo 'source <(tepui completion bash)' >> ~/.bashrc
-  echo 'source <(tepui completion zsh)' >> ~/.zshrc
-  tepui completion fish > ~/.config/fish/completions/tepui.fish
-`;
-
 export function completionCommand(commands: readonly Listed[]): Command {
   return new Command("completion")
     .description("let bash, zsh or fish complete commands, flags, and names from the running cluster")
     .addArgument(new Argument("<shell>", "which one").choices(SHELLS))
     .argument("[words...]", "for the shell itself: the line so far, after --, to be told what can follow")
-    .addHelpText("after", EXAMPLES)
     .action((shell: Shell, words: readonly string[]) => complete(commands, shell, words));
 }
 

@@ -18,11 +18,7 @@ export function cpCommand(): Command {
       "<from>",
       "a path here, or TASK:PATH; in the task it begins in its folder unless it is absolute; - for a tar archive that is piped",
     )
-    .argument("<to>", "the same; a folder that is there takes what is copied under its name")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui cp web:logs/today.txt .\n  tepui cp site.conf web:/etc/site.conf\n",
-    );
+    .argument("<to>", "the same; a folder that is there takes what is copied under its name");
   return withSettings(
     command,
     operatorSettings.filter(({ flags }) => flags !== "--json"),

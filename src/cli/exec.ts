@@ -28,8 +28,7 @@ export function execCommand(): Command {
     .description("run a command in the container of a running task")
     .argument("<task>", "its id, its name, or a part of one that no other task has")
     .argument("<command...>", "the program and its arguments")
-    .passThroughOptions()
-    .addHelpText("after", "\nExamples:\n  tepui exec -it web sh\n  tepui exec web -- ls -l /etc\n");
+    .passThroughOptions();
   return withSettings(command, [
     ...sessionSettings,
     {

@@ -43,7 +43,6 @@ export function frameworksCommand(): Command {
     command
       .command("list")
       .description("frameworks, whether their schedulers are connected, and how many tasks they have")
-      .addHelpText("after", "\nExample:\n  tepui frameworks list --master 10.0.0.1:5050\n")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
@@ -52,7 +51,6 @@ export function frameworksCommand(): Command {
       .command("teardown")
       .description("kill all tasks of a framework and forget it; its scheduler cannot come back under its id")
       .argument("<framework>", "its id, or its name if no other framework has it")
-      .addHelpText("after", "\nExample:\n  tepui frameworks teardown my-service\n")
       .action(teardown),
     [{ flags: "--yes", description: "do it without asking" }, ...operatorSettings],
   );

@@ -38,14 +38,9 @@ interface IngressFlags extends ServiceFlags {
 }
 
 export function ingressCommand(): Command {
-  const command = new Command("ingress")
-    .description("open the ports of services that were run with --ingress, and pass on to healthy instances")
-    .addHelpText(
-      "after",
-      "\nExample:\n  tepui ingress --everywhere\n" +
-        "  tepui service run --name web --image nginx -p 9080:80 --ingress --instances 3\n" +
-        "  curl ANY-AGENT:9080\n",
-    );
+  const command = new Command("ingress").description(
+    "open the ports of services that were run with --ingress, and pass on to healthy instances",
+  );
   return withSettings(command, settings).action(run);
 }
 

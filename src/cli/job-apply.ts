@@ -28,11 +28,7 @@ export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
     .description("define jobs as files say it, in JSON or YAML; Metronome's and Chronos' files are taken too")
-    .argument("<file...>", "a file, or - for standard input")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui job apply nightly.yaml\n  tepui job apply --dry-run jobs/*.json\n",
-    );
+    .argument("<file...>", "a file, or - for standard input");
   withSettings(command, [
     { flags: "--dry-run", description: "say what would change, and change nothing" },
     ...serviceSettings,

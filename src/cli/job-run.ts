@@ -110,14 +110,7 @@ export function addRun(parent: Command): void {
     .command("run")
     .description("run a job until it ends, and end with 1 if it fails; or define one for later")
     .usage("--name NAME [options] [-- COMMAND [ARGUMENT …]]")
-    .argument("[command...]", "one word: a shell command line; several: a program and its arguments")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui job run --name hello -- 'echo hello $TEPUI_INDEX'\n" +
-        "  tepui job run --name hello -n 100 --parallel 10 --retries 2 -- ./work.sh\n" +
-        "  tepui job run --name nightly --cron '0 3 * * *' --timezone Europe/Berlin -- ./backup.sh\n" +
-        "  tepui job run --name nightly\n",
-    );
+    .argument("[command...]", "one word: a shell command line; several: a program and its arguments");
   withSettings(command, settings).action(run);
 }
 

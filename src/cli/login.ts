@@ -28,10 +28,7 @@ export function loginCommand(): Command {
     .description("say who you are to a cluster, for all further commands of this user")
     .argument("[principal]", "whose secret is asked for; without it a token is")
     .option("--sso", "sign in with the account that the cluster's provider knows, in a browser")
-    .addHelpText(
-      "after",
-      "\nThe secret or token is typed, or read from standard input. Examples:\n  tepui login kim\n  tepui login < token-file\n  tepui login --sso\n",
-    );
+    .addHelpText("after", "\nThe password or token is read from a prompt or from standard input.");
   return withSettings(command, [mastersSetting]).action(login);
 }
 

@@ -25,8 +25,7 @@ interface LogsFlags extends OperatorFlags {
 export function logsCommand(): Command {
   const command = new Command("logs")
     .description("show what a task has written, from its first line on")
-    .argument("<task>", "its id, its name, or a part of one that no other task has")
-    .addHelpText("after", "\nExamples:\n  tepui logs -f web\n  tepui logs --tail 20 --stderr web > errors\n");
+    .argument("<task>", "its id, its name, or a part of one that no other task has");
   return withSettings(command, [
     { flags: "-f, --follow", description: "go on with what it writes, until it ends" },
     {

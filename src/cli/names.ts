@@ -40,7 +40,6 @@ export function namesCommand(): Command {
       .command("ls")
       .description("the names of all tasks, and where they lead")
       .argument("[word...]", "only names with one of these in them")
-      .addHelpText("after", "\nExample:\n  tepui names ls marathon\n")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
@@ -49,7 +48,6 @@ export function namesCommand(): Command {
       .command("lookup")
       .description("where a name leads; ends with code 1 if nowhere")
       .argument("<name>", "such as web.marathon.mesos or _web._tcp.marathon.mesos; it may lack the domain")
-      .addHelpText("after", "\nExample:\n  tepui names lookup web.marathon\n")
       .action(look),
     operatorSettings,
   );

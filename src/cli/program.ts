@@ -1,62 +1,71 @@
-// What the words after `tepui` ask for; the work is left to the other files of this folder.
-
+// Builds the `tepui` command, runs it, and maps errors to exit codes.
 import { Command, CommanderError } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { packageVersion } from "../host/version.ts";
-import { COMMANDS, type CommandEntry } from "./commands.ts";
+import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands.ts";
+import { examplesFor, formatExamples } from "./help/examples.ts";
 import { linesOf } from "./problems.ts";
 import { redacted } from "./redacted.ts";
 import { print, tell } from "./terminal.ts";
 
 const DESCRIPTION =
-  "An open datacenter kernel: pools the machines of a cluster and offers them to frameworks, over the v1 HTTP APIs of " +
-  'Apache Mesos. Begin with "tepui up".\n\n' +
-  "Every setting can also be given as an environment variable (--data-dir as TEPUI_DATA_DIR) or in a JSON file " +
-  "(--config FILE, or TEPUI_CONFIG).";
+  "Tepui is a cluster manager. It pools the resources of many machines and offers them to frameworks through the v1 HTTP " +
+  'APIs of Apache Mesos. To get started, run "tepui up".\n\n' +
+  "Settings can also come from environment variables (TEPUI_DATA_DIR for --data-dir) or from a JSON file " +
+  "(--config FILE or TEPUI_CONFIG).";
 
-/** @param words after `tepui` */
-export async function runProgram(words: readonly string[]): Promise<void> {
-  const program = new Command("tepui").description(DESCRIPTION).version(packageVersion());
-  const asked = askedCommand(words);
-  if (asked?.isPrefix === true) program.enablePositionalOptions();
-  for (const entry of COMMANDS) program.addCommand(entry === asked ? await entry.load() : listed(entry));
-  program.configureHelp({ subcommandTerm: termOf });
-  applyToAll(program, "tepui");
+/** @param toLoad the other commands are placeholders, which suffice for the help and for "Did you mean" */
+export async function createProgram(toLoad: readonly CommandEntry[]): Promise<Command> {
+  const program = new Command("tepui")
+    .description(DESCRIPTION)
+    .version(packageVersion(), "-V, --version", "print the version")
+    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .addHelpText("after", '\nRun "tepui <command> --help" for the options and examples of a command.');
+  if (toLoad.some(({ isPrefix }) => isPrefix)) program.enablePositionalOptions();
+  for (const { title, commands } of COMMAND_GROUPS) {
+    for (const entry of commands) {
+      const command = toLoad.includes(entry) ? await entry.load() : new Command(entry.name);
+      program.addCommand(command.summary(entry.summary).helpGroup(`${title}:`));
+    }
+  }
+  program
+    .commandsGroup(`${COMMAND_GROUPS.at(-1)?.title}:`)
+    .helpCommand("help [command]", "show help for a command");
+  configure(program, "tepui");
+  return program;
+}
+
+/** @param args the arguments after `tepui` */
+export async function runProgram(args: readonly string[]): Promise<void> {
+  const at = commandIndex(args);
+  const entry = COMMANDS.find(({ name, formerName = name }) => args[at] === name || args[at] === formerName);
+  const program = await createProgram(entry === undefined ? [] : [entry]);
   try {
-    await program.parseAsync(words, { from: "user" });
+    await program.parseAsync(entry === undefined ? args : args.with(at, entry.name), { from: "user" });
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
     else {
       for (const line of linesOf(error)) tell(redacted(line));
-      // Not by itself: the channel to whoever started us would keep a process alive that has failed.
+      // Exit explicitly: the IPC channel to the parent process would keep this process alive.
       process.exit(exitCodeOf(error));
     }
   }
 }
 
-/** The command that the words are for: the first that is no flag, or that after `help`. */
-function askedCommand(words: readonly string[]): CommandEntry | undefined {
-  const [first, second] = words.filter((word) => !word.startsWith("-"));
-  const name = first === "help" ? second : first;
-  return COMMANDS.find((entry) => entry.name === name);
+/** The position of the command name: the first argument that is not a flag, or the one after `help`. */
+function commandIndex(args: readonly string[]): number {
+  const [first = -1, second = -1] = [...args.keys()].filter((i) => !args[i]?.startsWith("-"));
+  return args[first] === "help" ? second : first;
 }
 
-/** Enough of a command for the list of all and for "Did you mean". */
-function listed({ name, description }: CommandEntry): Command {
-  return new Command(name).description(description);
-}
-
-function termOf(command: Command): string {
-  const usage = COMMANDS.find(({ name }) => name === command.name())?.usage ?? command.usage();
-  return `${command.name()} ${usage}`.trimEnd();
-}
-
-/** Errors of usage are thrown, not exited on, so that they end with one code whatever the command. */
-function applyToAll(command: Command, words: string): void {
+/** Adds the examples, and makes usage errors throw so that all commands exit with the same code. */
+function configure(command: Command, path: string): void {
   command.exitOverride();
   command.configureOutput({
     writeErr: (text) => print(redacted(text).trimEnd().split("\n"), process.stderr),
   });
-  command.showHelpAfterError(`(see "${words} --help")`);
-  for (const child of command.commands) applyToAll(child, `${words} ${child.name()}`);
+  command.showHelpAfterError(`(see "${path} --help")`);
+  if (command.parent !== null)
+    command.addHelpText("after", () => `\nExamples:\n${formatExamples(examplesFor(command), "  ")}`);
+  for (const child of command.commands) configure(child, `${path} ${child.name()}`);
 }

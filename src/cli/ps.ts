@@ -19,8 +19,7 @@ export function psCommand(): Command {
     .argument(
       "[words...]",
       "only tasks with all of these in their id, name, framework, agent, state or ports",
-    )
-    .addHelpText("after", "\nExamples:\n  tepui ps\n  tepui ps -a web failed\n");
+    );
   return withSettings(command, [
     { flags: "-a, --all", description: "those that are over, too, as far as the masters remember them" },
     { flags: "-q, --quiet", description: "only their ids, as for tepui stop $(tepui ps -q web)" },

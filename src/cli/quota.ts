@@ -54,7 +54,6 @@ export function quotaCommand(): Command {
     command
       .command("list")
       .description("the quotas that were set, and what of them is consumed")
-      .addHelpText("after", "\nExample:\n  tepui quota list --master 10.0.0.1:5050\n")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
@@ -63,7 +62,6 @@ export function quotaCommand(): Command {
       .command("set")
       .description("give a role a quota in place of the one that it has; offers in its way are rescinded")
       .argument("<role>", "its name; guarantees of roles below it must fit into its own")
-      .addHelpText("after", SET_EXAMPLES)
       .action(set),
     setSettings,
   );
@@ -74,19 +72,11 @@ export function quotaCommand(): Command {
         "take a role's quota away: nothing is guaranteed to it, and nothing limits it but the roles above",
       )
       .argument("<role>")
-      .addHelpText("after", "\nExample:\n  tepui quota remove batch\n")
       .action(remove),
     operatorSettings,
   );
   return command;
 }
-
-const SET_EXAMPLES = `
-Examples:
-  tepui quota set web --guarantee "cpus:10;mem:4096"            at least that much, whenever web wants it
-  tepui quota set batch --limit "cpus:20"                       never more CPUs than that, as much memory as there is
-  tepui quota set web/shop --guarantee cpus:2 --limit cpus:4    both, in a role below web
-`;
 
 async function list(flags: OperatorFlags): Promise<void> {
   const quotas = await quotaViews(flags);

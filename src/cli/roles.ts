@@ -20,14 +20,9 @@ export interface RoleView {
 }
 
 export function rolesCommand(): Command {
-  const command = new Command("roles")
-    .description(
-      "the roles that frameworks are in or that something was set for: what they hold, are offered and have reserved",
-    )
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui roles\n  tepui roles --json --master 10.0.0.1:5050,10.0.0.2:5050\n",
-    );
+  const command = new Command("roles").description(
+    "the roles that frameworks are in or that something was set for: what they hold, are offered and have reserved",
+  );
   return withSettings(command, [watchSetting, ...operatorSettings]).action(watched(show));
 }
 

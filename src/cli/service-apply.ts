@@ -20,11 +20,7 @@ export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
     .description("make what runs like what files say: apps, pods and groups, in JSON or YAML")
-    .argument("<file...>", "a file, or - for standard input")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui service apply shop.yaml\n  tepui service apply --dry-run web.json\n",
-    );
+    .argument("<file...>", "a file, or - for standard input");
   withSettings(command, [
     { flags: "--dry-run", description: "say what would change and what is ignored, and change nothing" },
     ...followSettings,

@@ -91,11 +91,6 @@ export function addRun(parent: Command): void {
     .argument(
       "[command...]",
       "one word: a shell command line; several: a program and its arguments; none: what the image says",
-    )
-    .addHelpText(
-      "after",
-      "\nExamples:\n  tepui service run --name web --image nginx -p 80 --instances 3\n" +
-        "  tepui service run --name api -p 8000 -- 'python3 -m http.server $PORT0'\n",
     );
   withSettings(command, settings)
     .hook("preAction", (_, action) => {

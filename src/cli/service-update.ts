@@ -37,8 +37,7 @@ export function addUpdate(parent: Command): void {
     .option("-e, --env <name=value>", "set a variable; repeatable", addPair)
     .option("--env-rm <name>", "remove a variable; repeatable", addName)
     .option("--label <name=value>", "set a label; repeatable", addPair)
-    .option("--label-rm <name>", "remove a label; repeatable", addName)
-    .addHelpText("after", "\nExample:\n  tepui service update shop/db --image postgres:17 -e TZ=UTC\n");
+    .option("--label-rm <name>", "remove a label; repeatable", addName);
   withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
 

@@ -7,6 +7,8 @@ export interface Setting {
   /** `--data-dir <path>`, or `--once` for a switch. */
   readonly flags: string;
   readonly description: string;
+  /** The long name in earlier releases. It still works as a flag, a variable and a key in a settings file. */
+  readonly formerName?: string;
   /** Its environment variable, where another command's setting has the usual one. */
   readonly variable?: string;
   readonly default?: string | number | boolean | readonly string[];
@@ -38,6 +40,16 @@ export function optionOf(setting: Setting): Option {
   if (setting.choices !== undefined) option.choices(setting.choices);
   const parser = parserOf(setting);
   return parser === undefined ? option : option.argParser(parser);
+}
+
+/** The hidden option for a setting's former name. It has no default, so that its use can be detected. */
+export function formerOptionOf(setting: Setting): Option | undefined {
+  const { formerName, default: _, ...rest } = setting;
+  if (formerName === undefined) return undefined;
+  return optionOf({
+    ...rest,
+    flags: `--${formerName}${setting.flags.replace(/^.*--[\w-]+/, "")}`,
+  }).hideHelp();
 }
 
 /** Where a default is no value, commander's help leaves out what it is called. */

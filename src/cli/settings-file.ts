@@ -45,7 +45,7 @@ function settingOf(name: string, settings: readonly Setting[]): Setting {
     .replace(/([a-z\d])([A-Z])/g, "$1-$2")
     .replaceAll("_", "-")
     .toLowerCase();
-  const setting = settings.find((each) => longName(each) === plain);
+  const setting = settings.find((each) => longName(each) === plain || each.formerName === plain);
   if (setting !== undefined) return setting;
   const known = settings.map(longName);
   const near = nearestOf(plain, known);

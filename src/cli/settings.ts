@@ -1,7 +1,7 @@
 // Settings of a command: by flag, else by environment variable (TEPUI_…), else by a settings file, else the default.
 // Each is described once; `--help` is made from that.
 import { type Command, Option } from "commander";
-import { messageOf, optionOf, type Setting, switchOf } from "./setting-values.ts";
+import { formerOptionOf, messageOf, optionOf, type Setting, switchOf } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
 import { valueInFile } from "./values-in-files.ts";
 
@@ -10,6 +10,8 @@ export { checked, positiveNumber, type Setting, wholeNumber } from "./setting-va
 /** Adds the settings, `--config`, and what reads environment and files before the command runs. */
 export function withSettings(command: Command, settings: readonly Setting[]): Command {
   for (const setting of settings) command.addOption(optionOf(setting));
+  for (const option of settings.flatMap((setting) => formerOptionOf(setting) ?? []))
+    command.addOption(option);
   command.addOption(
     new Option(
       "--config <file>",
@@ -17,12 +19,29 @@ export function withSettings(command: Command, settings: readonly Setting[]): Co
     ).env("TEPUI_CONFIG"),
   );
   command.hook("preAction", async (_, action) => {
+    readFormerNames(action, settings);
     readSwitches(action, settings);
     await readValuesInFiles(action, settings);
     await applySettingsFile(action, settings);
     await takeLogin(action, settings);
   });
   return command;
+}
+
+/** A flag wins over a variable under either name. From the same source, the current name wins. */
+function readFormerNames(command: Command, settings: readonly Setting[]): void {
+  const rank = (name: string) => ["env", "cli"].indexOf(command.getOptionValueSource(name) ?? "");
+  for (const setting of settings) {
+    const former = formerOptionOf(setting)?.attributeName();
+    if (former === undefined) continue;
+    const name = optionOf(setting).attributeName();
+    if (rank(former) > rank(name))
+      command.setOptionValueWithSource(
+        name,
+        command.getOptionValue(former),
+        command.getOptionValueSource(former),
+      );
+  }
 }
 
 /** A switch counts as given when its environment variable is there at all; what it says counts. */

@@ -38,11 +38,7 @@ const FOLDER_MODE = 0o700;
 export function setupCommand(): Command {
   const command = new Command("setup")
     .description("make certificates, settings and unit files for the machines of a cluster")
-    .argument("<folder>", "new, and named as the cluster is; one that is there gets further machines")
-    .addHelpText(
-      "after",
-      "\nExample:\n  tepui setup production --masters 10.0.0.1,10.0.0.2,10.0.0.3 --agents 10.0.0.11\n",
-    );
+    .argument("<folder>", "new, and named as the cluster is; one that is there gets further machines");
   return withSettings(command, [
     {
       flags: "--masters <host>",

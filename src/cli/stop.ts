@@ -19,8 +19,7 @@ interface StopFlags extends OperatorFlags {
 export function stopCommand(): Command {
   const command = new Command("stop")
     .description("end running tasks, and wait until they have; their frameworks may start others")
-    .argument("<task...>", "its id, its name, or a part of one that no other task has")
-    .addHelpText("after", "\nExamples:\n  tepui stop web\n  tepui stop --now web worker-3\n");
+    .argument("<task...>", "its id, its name, or a part of one that no other task has");
   return withSettings(command, [
     { flags: "--now", description: "without the time that each may take to end in good order" },
     ...operatorSettings.filter(({ flags }) => flags !== "--json"),

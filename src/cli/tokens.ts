@@ -41,7 +41,6 @@ export function tokensCommand(): Command {
       .command("create")
       .description("make a token and show it, this once")
       .argument("<principal>", "whose it is")
-      .addHelpText("after", "\nExample:\n  tepui tokens create ci --role framework --days 90\n")
       .action(create),
     [
       {

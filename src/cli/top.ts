@@ -66,7 +66,7 @@ export function topCommand(): Command {
     )
     .addHelpText(
       "after",
-      "\nTasks of one executor share a container, and each of them shows the use of the whole.\n\nExample:\n  tepui top --once web\n",
+      "\nTasks of one executor share a container, so each shows the usage of the whole container.",
     );
   return withSettings(command, [
     { flags: "--once", description: "look once, then end; so it is also where the output is no terminal" },

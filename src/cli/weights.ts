@@ -18,7 +18,6 @@ export function weightsCommand(): Command {
     command
       .command("list")
       .description("the weights that were set; every other role has weight 1")
-      .addHelpText("after", "\nExample:\n  tepui weights list --json\n")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
@@ -29,10 +28,6 @@ export function weightsCommand(): Command {
         "set weights; those of other roles stay. A role of weight 2 is due twice as much as one of weight 1",
       )
       .argument("<role=weight...>", "a weight is greater than 0 and has at most three decimals", parseWeight)
-      .addHelpText(
-        "after",
-        "\nExamples:\n  tepui weights set web=2 batch=0.5\n  tepui weights set web=1   as it was\n",
-      )
       .action(set),
     operatorSettings,
   );

@@ -97,7 +97,9 @@ test("help shows examples, and nobody there is an error that says what to do", a
     ["quota", "remove"],
     ["weights", "set"],
   ]) {
-    expect((await tepui([...words, "--help"])).stdout, words.join(" ")).toMatch(/Examples?:\n {2}tepui /);
+    expect((await tepui([...words, "--help"])).stdout, words.join(" ")).toMatch(
+      /Examples:\n {2}# .+\n {2}tepui /,
+    );
   }
   const nobody = await tepui(["roles", "--master", "127.0.0.1:1"]);
   expect(nobody).toMatchObject({ code: 1, stdout: "" });

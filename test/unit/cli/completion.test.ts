@@ -37,7 +37,7 @@ const after = async (...words: string[]): Promise<readonly string[]> =>
   (await candidatesFor(COMMANDS, words)).map(({ word }) => word);
 
 test("commands, their own, flags and their values", async () => {
-  expect(await after("serv")).toEqual(["services", "service"]);
+  expect(await after("serv")).toEqual(["service", "services"]);
   expect(await after("agents", "dr")).toEqual(["drain"]);
   expect(await after("ps", "--wa")).toEqual(["--watch"]);
   expect(await after("up", "--example", "")).toEqual(["pi", "none"]);

@@ -1,0 +1,138 @@
+// Renders the CLI reference as Markdown from the command definitions.
+import type { Argument, Command, Option } from "commander";
+import { COMMAND_GROUPS, COMMANDS } from "../../src/cli/commands.ts";
+import { commandPath, examplesFor, formatExamples } from "../../src/cli/help/examples.ts";
+import { createProgram } from "../../src/cli/program.ts";
+
+/** An option that is identical in at least this many commands is described only once. */
+const SHARED_MIN = 5;
+const OPTION_COLUMNS = ["Option", "Description", "Default", "Environment variable"];
+
+export async function cliReference(): Promise<string> {
+  const program = await createProgram(COMMANDS);
+  const shared = sharedOptionRows(program);
+  const blocks = [
+    "# CLI reference",
+    escapeText(program.description()),
+    table(
+      ["Group", "Commands"],
+      COMMAND_GROUPS.map(({ title, commands }) =>
+        row([title, commands.map(({ name }) => link(name)).join(", ")]),
+      ),
+    ),
+    "## Shared options",
+    "Each command lists which of these options it accepts.",
+    table(OPTION_COLUMNS, [...shared]),
+    ...COMMAND_GROUPS.flatMap(({ title }) => [
+      `## ${title}`,
+      ...program.commands
+        .filter((command) => command.helpGroup() === `${title}:`)
+        .flatMap((command) => commandSection(command, shared, "###")),
+    ]),
+  ];
+  return `${blocks.filter((block) => block !== "").join("\n\n")}\n`;
+}
+
+function sharedOptionRows(program: Command): ReadonlySet<string> {
+  const rows = (command: Command): string[] => [
+    ...visibleOptions(command).map(optionRow),
+    ...command.commands.flatMap(rows),
+  ];
+  const all = rows(program);
+  return new Set(all.filter((text) => all.filter((other) => other === text).length >= SHARED_MIN));
+}
+
+function commandSection(command: Command, shared: ReadonlySet<string>, heading: string): string[] {
+  const path = commandPath(command);
+  const aliases = [
+    ...command.aliases(),
+    ...COMMANDS.flatMap(({ name, formerName }) => (name === path ? (formerName ?? []) : [])),
+  ];
+  const intro = [
+    `${heading} tepui ${path}`,
+    sentence(command.description()),
+    aliases.length === 0 ? "" : `Alias: ${aliases.map(code).join(", ")}.`,
+  ];
+  if (command.commands.length > 0)
+    return [...intro, ...command.commands.flatMap((child) => commandSection(child, shared, `${heading}#`))];
+  const options = visibleOptions(command);
+  const sharedFlags = options
+    .filter((option) => shared.has(optionRow(option)))
+    .map(({ long = "" }) => code(long));
+  return [
+    ...intro,
+    fenced("text", `tepui ${path} ${command.usage()}`),
+    table(["Argument", "Description"], command.registeredArguments.map(argumentRow)),
+    table(
+      OPTION_COLUMNS,
+      options.map(optionRow).filter((text) => !shared.has(text)),
+    ),
+    sharedFlags.length === 0 ? "" : `[Shared options](#shared-options): ${sharedFlags.join(", ")}.`,
+    fenced("text", helpNotes(command)),
+    fenced("sh", formatExamples(examplesFor(command))),
+  ];
+}
+
+/** The text that `--help` prints between the options and the examples. */
+function helpNotes(command: Command): string {
+  const parts: string[] = [];
+  command.configureOutput({ writeOut: (text) => void parts.push(text) }).outputHelp();
+  const help = parts.join("");
+  return help.slice(command.helpInformation().length, help.lastIndexOf("\nExamples:")).trim();
+}
+
+function visibleOptions(command: Command): readonly Option[] {
+  return command.options.filter(({ hidden }) => !hidden);
+}
+
+function argumentRow(argument: Argument): string {
+  return row([code(argument.name()), sentence(argument.description) + choices(argument)]);
+}
+
+function optionRow(option: Option): string {
+  // A default that is not a value is part of the description.
+  const [, description = option.description, inlineDefault] =
+    /^(.*) \(default: (.*)\)$/s.exec(option.description) ?? [];
+  const defaultText = option.defaultValueDescription ?? inlineDefault;
+  const defaultValue = option.defaultValue === undefined ? "" : code(String(option.defaultValue));
+  return row([
+    code(option.flags),
+    sentence(description) + choices(option),
+    defaultText === undefined ? defaultValue : escapeText(defaultText),
+    code(option.envVar ?? ""),
+  ]);
+}
+
+function choices({ argChoices }: Argument | Option): string {
+  return argChoices === undefined ? "" : ` One of ${argChoices.map(code).join(", ")}.`;
+}
+
+/** Capitalizes the first word only if it is an ordinary word, not a value such as `json:` or `host:port`. */
+function sentence(text: string): string {
+  const capitalized = text.replace(/^[a-z](?=[a-z-]*(,? |$))/, (letter) => letter.toUpperCase());
+  return `${escapeText(capitalized.replaceAll("\n", " ")).replace(/\.$/, "")}.`;
+}
+
+function escapeText(text: string): string {
+  return text.replace(/[<*[\\]/g, "\\$&");
+}
+
+function code(text: string): string {
+  return text === "" ? "" : `\`${text}\``;
+}
+
+function link(name: string): string {
+  return `[${code(name)}](#tepui-${name})`;
+}
+
+function fenced(language: string, text: string): string {
+  return text === "" ? "" : `\`\`\`${language}\n${text}\n\`\`\``;
+}
+
+function row(cells: readonly string[]): string {
+  return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+}
+
+function table(columns: readonly string[], rows: readonly string[]): string {
+  return rows.length === 0 ? "" : [row(columns), row(columns.map(() => "---")), ...rows].join("\n");
+}

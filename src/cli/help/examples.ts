@@ -1,0 +1,252 @@
+// The examples in `--help` and in the CLI reference, keyed by command path.
+import type { Command } from "commander";
+
+export type Example = readonly [comment: string, commandLine: string];
+
+export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
+  up: [
+    ["Start a local cluster and run the example job", "tepui up"],
+    [
+      "Start three masters and four agents without the example job",
+      "tepui up --masters 3 --agents 4 --example none",
+    ],
+  ],
+  setup: [
+    [
+      "Generate the files for three masters and one agent",
+      "tepui setup production --masters 10.0.0.1,10.0.0.2,10.0.0.3 --agents 10.0.0.11",
+    ],
+  ],
+  simulate: [["Simulate 20 agents at ten times real speed", "tepui simulate --agents 20 --speed 10"]],
+  master: [
+    ["Run a single master", "tepui master --data-dir /var/lib/tepui/master"],
+    ["Read the settings from a file", "tepui master --config master.json"],
+  ],
+  agent: [
+    [
+      "Run an agent that registers with a master",
+      "tepui agent --master 10.0.0.1:5050 --work-dir /var/lib/tepui/agent",
+    ],
+    ["Read the settings from a file", "tepui agent --config agent.json"],
+  ],
+  ingress: [
+    ["Deploy the ingress on every agent", "tepui ingress --everywhere"],
+    [
+      "Publish a service on port 9080 of every ingress",
+      "tepui service run --name web --image nginx -p 9080:80 --ingress --instances 3",
+    ],
+  ],
+  services: [["Serve Marathon's API on port 8080", "tepui services --master 10.0.0.1:5050 --port 8080"]],
+  "service run": [
+    ["Run three instances of an image", "tepui service run --name web --image nginx -p 80 --instances 3"],
+    [
+      "Run a command that listens on its allocated port",
+      "tepui service run --name api -p 8000 -- 'python3 -m http.server $PORT0'",
+    ],
+  ],
+  "service update": [
+    [
+      "Roll out a new image and environment variable",
+      "tepui service update shop/db --image postgres:17 -e TZ=UTC",
+    ],
+  ],
+  "service apply": [
+    ["Deploy the services defined in a file", "tepui service apply shop.yaml"],
+    ["Preview the changes", "tepui service apply --dry-run web.json"],
+  ],
+  "service ls": [["List all services", "tepui service ls"]],
+  "service show": [["Show the instances and versions of a service", "tepui service show web"]],
+  "service scale": [["Scale a service to five instances", "tepui service scale web 5"]],
+  "service restart": [["Replace all instances in a rolling restart", "tepui service restart web"]],
+  "service rollback": [["Roll back to the last healthy version", "tepui service rollback web"]],
+  "service rm": [
+    ["Delete a service", "tepui service rm web"],
+    ["Also delete its persistent volumes", "tepui service rm data/db --volumes"],
+  ],
+  "service volumes": [
+    ["List all persistent volumes", "tepui service volumes"],
+    ["Delete the retained volumes of a deleted service", "tepui service volumes data/db --rm"],
+  ],
+  "service logs": [["Follow the output of all instances", "tepui service logs -f web"]],
+  "job run": [
+    ["Run a job and wait for it to finish", "tepui job run --name hello -- 'echo hello $TEPUI_INDEX'"],
+    [
+      "Run 100 tasks, ten at a time, with retries",
+      "tepui job run --name hello -n 100 --parallel 10 --retries 2 -- ./work.sh",
+    ],
+    [
+      "Schedule a job for 03:00 every day",
+      "tepui job run --name nightly --cron '0 3 * * *' --timezone Europe/Berlin -- ./backup.sh",
+    ],
+    ["Start an existing job now", "tepui job run --name nightly"],
+  ],
+  "job apply": [
+    ["Create or update the jobs defined in a file", "tepui job apply nightly.yaml"],
+    ["Preview the changes", "tepui job apply --dry-run jobs/*.json"],
+  ],
+  "job ls": [["List all jobs", "tepui job ls"]],
+  "job show": [["Show a job's definition and latest runs", "tepui job show nightly"]],
+  "job runs": [["List the runs of a job", "tepui job runs nightly"]],
+  "job logs": [["Follow the output of the latest run", "tepui job logs -f nightly"]],
+  "job stop": [["Stop the active runs of a job", "tepui job stop nightly"]],
+  "job rm": [["Delete a job and its run history", "tepui job rm nightly"]],
+  run: [
+    ["Run a command and stream its output", "tepui run -- echo hello"],
+    ["Open a shell in a container", "tepui run -it --image alpine -- sh"],
+  ],
+  ps: [
+    ["List the running tasks", "tepui ps"],
+    ["Include finished tasks, and filter by name and state", "tepui ps -a web failed"],
+  ],
+  logs: [
+    ["Follow a task's output", "tepui logs -f web"],
+    ["Save the last 20 lines of standard error", "tepui logs --tail 20 --stderr web > errors"],
+  ],
+  top: [
+    ["Monitor all tasks", "tepui top"],
+    ['Print one sample for the tasks that match "web"', "tepui top --once web"],
+  ],
+  exec: [
+    ["Open a shell in a task's container", "tepui exec -it web sh"],
+    ["Run a single command", "tepui exec web -- ls -l /etc"],
+  ],
+  attach: [["Attach to a task", "tepui attach web"]],
+  cp: [
+    ["Copy a file from a task's sandbox", "tepui cp web:logs/today.txt ."],
+    ["Copy a file into a task's container", "tepui cp site.conf web:/etc/site.conf"],
+  ],
+  stop: [
+    ["Stop a task gracefully", "tepui stop web"],
+    ["Kill two tasks without a grace period", "tepui stop --now web worker-3"],
+  ],
+  state: [
+    ["Show an overview of the cluster", "tepui state"],
+    ["Print the full state as JSON", "tepui state --json --master 10.0.0.1:5050"],
+  ],
+  "members list": [["List the masters", "tepui members list"]],
+  "members add": [
+    [
+      "Add a master and promote it once it has caught up",
+      "tepui members add m4 10.0.0.4:5052 10.0.0.4:5050 --promote",
+    ],
+  ],
+  "members promote": [["Promote a learner to a voter", "tepui members promote m4"]],
+  "members remove": [["Remove a master", "tepui members remove m1"]],
+  "members transfer": [["Make m2 the leader", "tepui members transfer m2"]],
+  "agents list": [["List the agents", "tepui agents list"]],
+  "agents invite": [["Create an invitation that is valid for two hours", "tepui agents invite --hours 2"]],
+  "agents deactivate": [["Stop offering an agent's resources", "tepui agents deactivate host-7"]],
+  "agents reactivate": [["Resume offering an agent's resources", "tepui agents reactivate host-7"]],
+  "agents drain": [
+    ["Drain an agent and wait up to five minutes", "tepui agents drain host-7 --max-grace 60 --wait 300"],
+  ],
+  "agents mark-gone": [["Mark an agent as permanently gone", "tepui agents mark-gone host-7"]],
+  "agents release": [["Let a reinstalled host reuse its agent ID", "tepui agents release host-7"]],
+  "frameworks list": [["List the frameworks", "tepui frameworks list"]],
+  "frameworks teardown": [["Remove a framework and kill its tasks", "tepui frameworks teardown my-service"]],
+  "dns ls": [['List the DNS names that contain "marathon"', "tepui dns ls marathon"]],
+  "dns lookup": [["Resolve the name of a service", "tepui dns lookup web.marathon"]],
+  roles: [["List the roles and their resources", "tepui roles"]],
+  "quota list": [["List the quotas and their usage", "tepui quota list"]],
+  "quota set": [
+    ["Guarantee resources to a role", 'tepui quota set web --guarantee "cpus:10;mem:4096"'],
+    ["Limit a role's CPUs but not its memory", "tepui quota set batch --limit cpus:20"],
+    ["Set both for a nested role", "tepui quota set web/shop --guarantee cpus:2 --limit cpus:4"],
+  ],
+  "quota remove": [["Remove a role's quota", "tepui quota remove batch"]],
+  "weights list": [["List the role weights", "tepui weights list"]],
+  "weights set": [
+    ["Give web four times the share of batch", "tepui weights set web=2 batch=0.5"],
+    ["Restore the default weight", "tepui weights set web=1"],
+  ],
+  "secret set": [
+    ["Enter the value at a prompt", "tepui secret set shop/db-password"],
+    ["Read the value from a file", "tepui secret set shop/tls-key --from-file key.pem"],
+  ],
+  "secret ls": [["List the names of all secrets", "tepui secret ls"]],
+  "secret rm": [["Delete a secret", "tepui secret rm shop/db-password"]],
+  "store ls": [
+    ["List the stores", "tepui store ls"],
+    ["List the keys that start with a prefix", "tepui store ls shop config/"],
+  ],
+  "store get": [["Print a value", "tepui store get shop config/region"]],
+  "store put": [["Set a value", "tepui store put shop config/region eu"]],
+  "store rm": [["Delete a key", "tepui store rm shop config/region"]],
+  "store watch": [["Stream the changes to a store", "tepui store watch shop"]],
+  "spark setup": [["Install Tepui's drivers into a Spark distribution", "tepui spark setup /opt/spark"]],
+  login: [
+    ["Log in with a password", "tepui login kim"],
+    ["Log in with a token from standard input", "tepui login < token-file"],
+    ["Log in with single sign-on", "tepui login --sso"],
+  ],
+  logout: [["Log out and revoke the session token", "tepui logout"]],
+  "can-i": [
+    ["Check whether you may kill a task", "tepui can-i kill task web"],
+    ["Check an ACL permission for a role", "tepui can-i update_weights eng"],
+  ],
+  "tokens create": [
+    ["Create a token that is valid for 90 days", "tepui tokens create ci --role framework --days 90"],
+  ],
+  "tokens list": [["List the valid tokens", "tepui tokens list"]],
+  "tokens revoke": [["Revoke a token by its ID", "tepui tokens revoke 3f9a1c07"]],
+  "certificates list": [
+    ["List the client certificates that the masters have seen", "tepui certificates list"],
+  ],
+  "certificates revoke": [["Revoke an agent's certificate", "tepui certificates revoke agent:a3"]],
+  "log ls": [["List snapshots and segments", "tepui log ls /var/lib/tepui/master"]],
+  "log cat": [["Print the events of the last ten minutes", "tepui log cat /var/lib/tepui/master --from 10m"]],
+  "log verify": [["Check the log for corruption", "tepui log verify /var/lib/tepui/master"]],
+  "log export": [["Back up the log", "tepui log export /var/lib/tepui/master backup.tepui"]],
+  "log import": [
+    [
+      "Recreate a master's data directory from a backup",
+      "tepui log import backup.tepui /var/lib/tepui/master",
+    ],
+  ],
+  debug: [
+    ["Start an interactive session", "tepui debug /var/lib/tepui/master"],
+    ["List the tasks as of log entry 812", 'tepui debug /var/lib/tepui/master --at 812 "show tasks"'],
+  ],
+  restore: [
+    [
+      "Restore a backup as a single-master cluster",
+      "tepui restore backup.tepui --data-dir /var/lib/tepui/master --member m1=10.0.0.1:5052,10.0.0.1:5050",
+    ],
+  ],
+  recover: [
+    [
+      "Turn the surviving master into a single-master cluster",
+      "tepui recover --data-dir /var/lib/tepui/master --member m1=10.0.0.1:5052,10.0.0.1:5050",
+    ],
+  ],
+  why: [
+    ["Explain why a service is not running", "tepui why web"],
+    ["Explain why it was not running ten minutes ago", "tepui why web --at 10m"],
+  ],
+  whatif: [
+    [
+      "Replay the log with a different role weight",
+      "tepui whatif --log /var/lib/tepui/master --weights web=3",
+    ],
+  ],
+  completion: [
+    ["Enable completion in bash (add this line to ~/.bashrc)", "source <(tepui completion bash)"],
+    ["Enable completion in zsh (add this line to ~/.zshrc)", "source <(tepui completion zsh)"],
+    ["Install completion for fish", "tepui completion fish > ~/.config/fish/completions/tepui.fish"],
+  ],
+};
+
+/** A command with subcommands shows the first example of each. */
+export function examplesFor(command: Command): readonly Example[] {
+  if (command.commands.length === 0) return EXAMPLES[commandPath(command)] ?? [];
+  return command.commands.flatMap((child) => examplesFor(child).slice(0, 1));
+}
+
+/** For example `service run`. The command must have been added to the program. */
+export function commandPath(command: Command): string {
+  return command.parent === null ? "" : `${commandPath(command.parent)} ${command.name()}`.trimStart();
+}
+
+export function formatExamples(examples: readonly Example[], indent = ""): string {
+  return examples.map(([comment, line]) => `${indent}# ${comment}\n${indent}${line}`).join("\n\n");
+}
