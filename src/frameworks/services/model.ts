@@ -1,36 +1,41 @@
-// What the services know at one moment: what shall run, what does, and the deployments that lead from one to the other. Only
-// the core changes it; placement, HTTP and the command line read it.
+// The services' data model: desired state, instances and deployments. Only the core modifies it; placement, the API and
+// the CLI read it.
 import type { Offer } from "../../contract/types.ts";
 import type { AppDefinition, PathId, PodDefinition } from "./definitions/types.ts";
 
-/** An app or a pod, in one version. */
+/** One version of an app or a pod. */
 export type RunSpec = (
   | { readonly kind: "app"; readonly definition: AppDefinition }
   | {
       readonly kind: "pod";
       readonly definition: PodDefinition;
-      /** As an app's `versionInfo` has it: the newest version that changed more than the number of instances. */
+      /**
+       * The newest version that changed more than the instance count, like an app's `versionInfo.lastConfigChangeAt`.
+       */
       readonly lastConfigChangeAt?: string;
     }
 ) & {
-  /** Of a version that is remembered: from this version of the whole on nothing of that id should run. */
+  /** On a stored version: the root group version in which the run spec was deleted. */
   readonly deletedAt?: string;
-  /** Of a stored version: all its instances were healthy and ready at one time. Older releases did not record it. */
+  /**
+   * On a stored version: all its instances were once healthy and ready at the same time. Older releases did not record
+   * it.
+   */
   readonly wasHealthy?: true;
 };
 
-/** A folder of apps, pods and further groups. What is in it says so by its id. */
+/** A group of apps, pods and subgroups. Membership follows from their path ids. */
 export interface Group {
   readonly id: PathId;
   readonly dependencies: readonly PathId[];
   readonly enforceRole?: boolean;
-  /** RFC 3339, in milliseconds, as all versions: when it was changed last. */
+  /** Time of the last change. Like all versions, an RFC 3339 timestamp with milliseconds. */
   readonly version: string;
 }
 
-/** All that shall run. Each change makes a new one, and a deployment. */
+/** The desired state. Immutable: each change creates a new one. */
 export interface Wanted {
-  /** There is always `/`. */
+  /** Always contains the root group `/`. */
   readonly groups: ReadonlyMap<PathId, Group>;
   readonly specs: ReadonlyMap<PathId, RunSpec>;
 }
@@ -52,26 +57,26 @@ export type Condition =
   | "Gone"
   | "Unknown";
 
-/** `Stopped`: it ends, and its volumes wait for it. `Decommissioned`: it ends and leaves nothing. */
+/** `Stopped` kills the instance and retains its volumes. `Decommissioned` kills it and destroys them. */
 export type Goal = "Running" | "Stopped" | "Decommissioned";
 
-/** One of the copies of an app or a pod that shall run. It keeps its id when it is started again on its volumes. */
+/** One replica of an app or a pod. It retains its id across relaunches. */
 export interface Instance {
-  /** `web_front.instance-` and a UUID. */
+  /** For example, `web_front.instance-UUID`. */
   readonly id: string;
   readonly specId: PathId;
   readonly specVersion: string;
-  /** The number at the end of its tasks' ids: how often it was started. */
+  /** Number of launches so far. It is the suffix of the task ids. */
   readonly incarnation: number;
   readonly condition: Condition;
   readonly goal: Goal;
-  /** Milliseconds of the wall clock, as all moments here: since when it is in this condition. */
+  /** When the instance entered its condition. Like all times in this file, in wall-clock milliseconds. */
   readonly since: number;
   /** RELAUNCH_AFTER_TIMEOUT replaced it. Its volumes are retained, but it is not started again. */
   readonly isReplaced?: true;
-  /** Absent until it has a place. */
+  /** Absent until the instance is placed. */
   readonly place?: Place;
-  /** By container: `_app` is the only one of an app. Empty until it has a place. */
+  /** By container name, which is `_app` for an app. Empty until the instance is placed. */
   readonly tasks: Readonly<Record<string, InstanceTask>>;
 }
 
@@ -85,38 +90,38 @@ export interface Place {
   readonly region?: string;
   readonly zone?: string;
   readonly volumes: readonly LocalVolume[];
-  /** Its agent is being drained: it ends when another does its work. */
+  /** The agent is draining, so the instance is killed once its replacement is ready. */
   readonly isDraining?: true;
 }
 
-/** As constraints compare it: a range or a set in Mesos' text form. */
+/** An agent attribute as constraints compare it. Ranges and sets use Mesos' text format. */
 export interface AgentAttribute {
   readonly name: string;
   readonly text: string;
 }
 
 export interface LocalVolume {
-  /** The name at Mesos: `path#container#uuid`. */
+  /** The Mesos persistence id: `path#container#uuid`. */
   readonly persistenceId: string;
   readonly containerPath: string;
 }
 
 export interface InstanceTask {
-  /** `web_front.instance-` UUID `._app.` incarnation */
+  /** For example, `web_front.instance-UUID._app.1`. */
   readonly id: string;
-  /** The newest state that its agent or a master told: TASK_RUNNING, … Absent until there is one. */
+  /** The latest Mesos task state, such as TASK_RUNNING. Absent before the first status update. */
   readonly state?: string;
   readonly message?: string;
   readonly stagedAt?: number;
   readonly startedAt?: number;
-  /** Ports on the host, in the order of the definition's ports; 0 where one has none. */
+  /** In the order of the definition's ports, with 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
   readonly ipAddresses: readonly IpOf[];
-  /** By its health checks; absent without any, and before the first result. */
+  /** The combined health check result. Absent without health checks and before the first result. */
   readonly health?: Health;
-  /** By each of them, in their order, where an app has several; null before its first result. */
+  /** The result of each health check if the app has several. Null before a check's first result. */
   readonly checks?: readonly (Health | null)[];
-  /** False from its launch until its readiness checks pass; absent without such checks. */
+  /** False from launch until the readiness checks pass. Absent without readiness checks. */
   readonly isReady?: boolean;
 }
 
@@ -151,18 +156,18 @@ export interface DeploymentAction {
 
 export interface Deployment {
   readonly id: string;
-  /** The version that it leads to. */
+  /** The target version. */
   readonly version: string;
   readonly steps: readonly (readonly DeploymentAction[])[];
-  /** Index of the step that is under way. */
+  /** Index of the current step. */
   readonly step: number;
   readonly startedAt: number;
-  /** What shall run before and after it: of the specs and groups that it touches only. Absent: there is none. */
+  /** The affected run specs before and after the deployment. Undefined means that the run spec does not exist. */
   readonly before: ReadonlyMap<PathId, RunSpec | undefined>;
   readonly after: ReadonlyMap<PathId, RunSpec | undefined>;
 }
 
-/** Why an offer was not used, in the order in which Marathon asks. */
+/** Why an offer was not used, in the order in which Marathon checks. */
 export type RejectReason =
   | "UnfulfilledRole"
   | "UnfulfilledConstraint"
@@ -175,7 +180,7 @@ export type RejectReason =
   | "InsufficientPorts"
   | "DeclinedScarceResources";
 
-/** An app that fails is started again more and more slowly. */
+/** The launch backoff of a failing run spec. */
 export interface Delay {
   readonly specVersion: string;
   readonly ms: number;
@@ -197,10 +202,10 @@ export interface OfferStatistics {
   readonly unused: number;
   readonly lastUsedAt?: number;
   readonly lastUnusedAt?: number;
-  /** Of the newest offers, and of those since the newest launch. */
+  /** Rejections since the last REVIVE, and since the last launch. */
   readonly lastOffers: ReadonlyMap<RejectReason, Rejections>;
   readonly sinceLaunch: ReadonlyMap<RejectReason, Rejections>;
-  /** The newest ones since the newest launch, one of each agent. */
+  /** The latest unused offer of each agent since the last launch. */
   readonly unusedOffers: readonly UnusedOffer[];
 }
 
@@ -218,13 +223,13 @@ export interface Rejections {
 export interface ServicesState {
   readonly frameworkId?: string;
   readonly wanted: Wanted;
-  /** The older ones too, the oldest first; those of what was deleted stay for a while. */
+  /** Version history by run spec, oldest first. Includes recently deleted run specs. */
   readonly versions: ReadonlyMap<PathId, ReadonlyMap<string, RunSpec>>;
   readonly instances: ReadonlyMap<string, Instance>;
   readonly instancesOf: ReadonlyMap<PathId, ReadonlySet<string>>;
   readonly deployments: ReadonlyMap<string, Deployment>;
   readonly delays: ReadonlyMap<PathId, Delay>;
   readonly lastFailures: ReadonlyMap<PathId, TaskFailure>;
-  /** Not kept: a new leader begins anew. */
+  /** Not persisted: the statistics reset on failover. */
   readonly offers: ReadonlyMap<PathId, OfferStatistics>;
 }

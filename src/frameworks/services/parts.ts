@@ -1,5 +1,5 @@
-// How the parts of the services speak with each other. `core` decides what runs, `placement` makes tasks for offers, `api` is
-// Marathon's REST API, `keeper` holds the state in the cluster's store; each can be had without the others in a test.
+// Interfaces between the modules of the services framework, so that each can be tested alone. `core` decides which
+// instances run, `placement` builds tasks from offers, and `api` serves Marathon's REST API.
 
 import type { Offer, OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
@@ -8,37 +8,43 @@ import type { PathId } from "./definitions/types.ts";
 import type { Instance, InstanceTask, Place, RejectReason, RunSpec, ServicesState, Wanted } from "./model.ts";
 import type { FindSecret } from "./placement/secrets.ts";
 
-/** What HTTP and the command line ask the core for. */
+/** The core's interface for the REST API and the CLI. */
 export interface Services {
-  /** As it is now; it never changes under a reader. */
+  /** Returns an immutable snapshot. */
   state(): ServicesState;
   /**
-   * Changes what shall run, and begins the deployment that leads there. `change` sees the newest, fills in no versions and no
-   * service ports, and may refuse. Resolves when the change is kept, before the deployment has ended.
+   * Changes the desired state and starts a deployment. `change` receives the latest state and can reject the change;
+   * the core assigns versions and service ports. Resolves when the change is persisted, before the deployment finishes.
    */
   change<Refused>(
     change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
     options?: ChangeOptions,
   ): Promise<Result<Changed, Refused | Locked>>;
-  /** Ends instances; others take their place, unless `scale` lowers the number too. Ids that there are none of are left out. */
+  /** Kills instances. They are replaced unless `scale` also lowers the instance count. Unknown ids are ignored. */
   kill(instanceIds: readonly string[], options?: KillOptions): Promise<Result<Killed, Locked>>;
-  /** Ends a deployment: with a new one that leads back, or at once (`force`), with all as it is then. Undefined: there is none. */
+  /** Rolls a deployment back, or with `force` only stops it. The result is undefined if there is no such deployment. */
   cancelDeployment(
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<Changed | undefined, Locked>>;
-  /** Records the request in the audit log with the write that follows from `act`, which calls one method of this object. */
+  /**
+   * Records the request in the audit log, together with the write caused by `act`. `act` must call one method of this
+   * object.
+   */
   onBehalfOf?<Value>(request: UserRequest, act: () => Value): Value;
-  /** Starts it again without the delay after failures. False: it has none. */
+  /** Resets the launch backoff. Returns false if the run spec has none. */
   resetDelay(specId: PathId): boolean;
-  /** What Marathon's event stream tells, as it happens. @returns what ends it */
+  /**
+   * Subscribes to Marathon's event stream.
+   * @returns a function that unsubscribes
+   */
   listen(listener: (event: MarathonEvent) => void): () => void;
 }
 
 export interface ChangeOptions {
-  /** Ends the deployments that are in the way. */
+  /** Supersedes conflicting deployments. */
   readonly force?: boolean;
-  /** These start all their instances anew, though nothing in them changed. */
+  /** Run specs to restart even though their definitions are unchanged. */
   readonly restart?: readonly PathId[];
   /** Deletes the persistent volumes of the apps and pods that the change deletes. Otherwise they are retained. */
   readonly deleteVolumes?: boolean;
@@ -46,42 +52,42 @@ export interface ChangeOptions {
 
 export interface KillOptions {
   readonly scale?: boolean;
-  /** Their volumes and reservations go too. */
+  /** Also destroys the instances' volumes and reservations. */
   readonly wipe?: boolean;
   readonly force?: boolean;
 }
 
 export interface Changed {
-  /** Absent where there was nothing to do. */
+  /** Absent if no deployment was needed. */
   readonly deploymentId?: string;
   readonly version: string;
   readonly wanted: Wanted;
 }
 
 export interface Killed {
-  /** As they were when it was decided. */
+  /** The instances as they were before the kill. */
   readonly instances: readonly Instance[];
-  /** With `scale`. */
+  /** Set with `scale`. */
   readonly changed?: Changed;
 }
 
-/** Deployments work on the same apps: HTTP 409. */
+/** Running deployments affect the same run specs (HTTP 409). */
 export interface Locked {
   readonly kind: "locked";
   readonly deploymentIds: readonly string[];
 }
 
-/** `eventType`, `timestamp` and Marathon's fields of that type, as they go out. */
+/** An event as it is sent on the event stream, with Marathon's fields for its type. */
 export interface MarathonEvent {
   readonly eventType: string;
   readonly timestamp: string;
   readonly [field: string]: unknown;
 }
 
-/** One attempt to give an instance a place. Pure: the same arguments give the same answer. */
+/** Tries to place one instance on an offer. A pure function. */
 export type PlaceInstance = (offer: OfferRest, request: PlacementRequest) => Placement;
 
-/** An offer, and what of it is not used yet. */
+/** An offer and its unused resources. */
 export interface OfferRest {
   readonly offer: Offer;
   readonly left: Offer["resources"];
@@ -89,17 +95,23 @@ export interface OfferRest {
 
 export interface PlacementRequest {
   readonly spec: RunSpec;
-  /** Scheduled, or stopped with volumes that wait for it at its `place`. Its tasks are numbered with its `incarnation`. */
+  /** A queued instance. If it has volumes, `place` says where they are. Its `incarnation` goes into the task ids. */
   readonly instance: Instance;
-  /** Others of the same spec: constraints look at their places. The same list may come again with more at its end. */
+  /**
+   * Other instances of the run spec, for evaluating constraints. Later calls can pass the same array with more elements
+   * appended.
+   */
   readonly neighbours: readonly Instance[];
-  /** In [0, 1), drawn by the caller: spreads ports. */
+  /** Returns a number in [0, 1). Used to pick random ports. */
   readonly random: () => number;
   readonly nowMs: number;
-  /** Of values that the spec names as secrets. */
+  /** Looks up the secrets that the run spec references. */
   readonly secret: FindSecret;
   readonly principal?: string;
-  /** Of the leading master: agents in others are for those that ask for regions. Absent where there are no regions. */
+  /**
+   * The leading master's region. Agents in other regions match only run specs with a region constraint. Absent if
+   * regions are not configured.
+   */
   readonly homeRegion?: string;
 }
 
@@ -107,23 +119,23 @@ export type Placement =
   | { readonly kind: "refused"; readonly reason: RejectReason }
   | {
       readonly kind: "placed";
-      /** RESERVE and CREATE where volumes are made, then LAUNCH or LAUNCH_GROUP. */
+      /** RESERVE and CREATE for new volumes, then LAUNCH or LAUNCH_GROUP. */
       readonly operations: readonly OfferOperation[];
       readonly place: Place;
       readonly tasks: Readonly<Record<string, InstanceTask>>;
       readonly rest: OfferRest;
     };
 
-/** Several processes may run; one is active. The others serve the API too, and pass requests on to it. */
+/** Leader election among the services processes. Standbys also serve the API and proxy requests to the leader. */
 export interface Leadership {
   now(): Leader;
-  /** Ends this process' turn, if it has it. Another takes over; where there is none, this one does again. */
+  /** Gives up leadership if this process has it. Without a standby, this process is elected again. */
   abdicate(): void;
 }
 
 export interface Leader {
-  /** Here only if it is this process. */
+  /** Set only if this process is the leader. */
   readonly services?: Services;
-  /** `host:port` of its API. Absent between two of them. */
+  /** `host:port` of the leader's API. Absent while there is no leader. */
   readonly address?: string;
 }

@@ -1,7 +1,7 @@
 // Rate-limits warnings about failures that repeat with every probe or connection.
 import type { Tracer } from "../../kernel/ports.ts";
 
-/** A key is logged at most once in this time. Milliseconds. */
+/** Each key is logged at most once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
 
 export type Warn = (key: string, event: string, fields: Readonly<Record<string, unknown>>) => void;

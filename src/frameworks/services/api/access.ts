@@ -1,5 +1,5 @@
-// Who may call: the cluster's masters know everybody, and say what each may do. Where they ask nobody who they are, everybody
-// may do everything here, too.
+// Authenticates and authorizes API requests by delegating to the masters. If the cluster has no authentication, every
+// request is allowed.
 import type { IncomingMessage } from "node:http";
 import type { ServiceRule } from "../../../contract/service-rules.ts";
 import { shownBy } from "../../../contract/shown-proof.ts";
@@ -10,13 +10,13 @@ import { message, type Reply } from "./reply.ts";
 import { type Grant, Rights } from "./rights.ts";
 import type { Permission } from "./routes.ts";
 
-/** By what a caller is known: the header that it sent, or else the certificate that its connection began with. */
+/** The client's credential: its Authorization header, or else its TLS client certificate. */
 export interface Shown {
   readonly authorization?: string;
   readonly certificate?: { readonly name: string; readonly role: string; readonly id: string };
 }
 
-/** A master's answer to a question about a caller; rejects if none gives one. */
+/** Asks the masters whether the client may perform an action. */
 export type AskMasters = (shown: Shown, words: readonly string[]) => Promise<MastersVerdict>;
 
 interface MastersVerdict {
@@ -25,21 +25,24 @@ interface MastersVerdict {
   readonly name?: string;
   readonly isAllowed: boolean;
   readonly reason: string;
-  /** About single services, where that was the question; older masters know none. */
+  /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
   readonly services?: readonly ServiceRule[];
 }
 
-/** All of these, for each permission: whoever changes services has tasks run, and ends those of the framework. */
+/**
+ * The Mesos ACL actions that each permission requires. Changing a service both launches tasks and kills the framework's
+ * tasks.
+ */
 const QUESTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = {
   see: [["view_frameworks", "marathon"]],
   change: [["run_tasks"], ["teardown_frameworks", "marathon"]],
 };
-/** Rules about single services come before that. */
+/** Actions with per-path rules, which take precedence over the actions above. */
 const ACTIONS: Readonly<Record<Permission, string>> = { see: "view_services", change: "change_services" };
 
 interface Verdict extends Grant {
   readonly principal: string | null;
-  /** The response to a request that is not about single paths; null if it is allowed. */
+  /** The error response for routes that are not authorized by path. Null if the request is allowed. */
   readonly refusal: Reply | null;
 }
 
@@ -47,8 +50,8 @@ export type Admission =
   | { readonly kind: "refused"; readonly reply: Reply }
   | { readonly kind: "admitted"; readonly rights: Rights };
 
-/** A read request has no use for a change_services verdict unless it grants views. */
-const NO_CHANGES: Grant = { rules: [], denial: "the request only reads" };
+/** Used when a read request is allowed without consulting the `change_services` rules. */
+const NO_CHANGES: Grant = { rules: [], denial: "the request is read-only" };
 
 export class Gate {
   readonly #askMasters: AskMasters;
@@ -60,7 +63,9 @@ export class Gate {
     this.#clock = clock;
   }
 
-  /** @param isByPath the route is about single services, jobs or secrets, so a rule for some paths is enough to enter */
+  /**
+   * @param isByPath the route addresses individual services, jobs or secrets, so access to any path admits the request
+   */
   async admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
     const shown = shownIn(request);
     const own = await this.#verdict(shown, permission);
@@ -90,19 +95,20 @@ export class Gate {
       if (status !== 200) return failed(unclear(reason));
       principal = name;
       if (isAllowed) continue;
-      denied = { refusal: message(403, `Not allowed here (${words.join(" ")}): ${reason}`), denial: reason };
+      denied = { refusal: message(403, `Permission denied (${words.join(" ")}): ${reason}`), denial: reason };
       break;
     }
     const { status, reason, services: rules = [] } = await this.#ask(shown, [ACTIONS[permission]]);
-    // 400: a master of an older version, which has no such rules.
+    // An older master has no per-path rules and responds with 400.
     return status === 200 || status === 400 ? { principal, rules, ...denied } : failed(unclear(reason));
   }
 
   async #refusalToRunAs(shown: Shown, user: string): Promise<Refusal | undefined> {
     const { status, isAllowed, reason } = await this.#ask(shown, ["run_tasks", user]);
-    if (status !== 200) return refusal(503, `The masters do not say who may run tasks: ${reason}`);
+    if (status !== 200)
+      return refusal(503, `Cannot check the run_tasks permission with the masters: ${reason}`);
     const hint = user === "root" ? '. A definition without "user" runs as root' : "";
-    return isAllowed ? undefined : refusal(403, `Not allowed here (run_tasks ${user}): ${reason}${hint}`);
+    return isAllowed ? undefined : refusal(403, `Permission denied (run_tasks ${user}): ${reason}${hint}`);
   }
 
   async #ask(shown: Shown, words: readonly string[]): Promise<MastersVerdict> {
@@ -119,7 +125,7 @@ export class Gate {
 }
 
 function unclear(reason: string): Reply {
-  return message(503, `The masters do not say who may call: ${reason}`);
+  return message(503, `Cannot authorize the request with the masters: ${reason}`);
 }
 
 function shownIn(request: IncomingMessage): Shown {

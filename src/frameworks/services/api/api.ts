@@ -1,5 +1,4 @@
-// Marathon's REST API over the services: a server that answers where this process is the active one, and passes on where another
-// is.
+// The HTTP server for Marathon's REST API. The leader handles requests, and standbys proxy them to it.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Trust } from "../../../contract/cluster-request.ts";
@@ -31,13 +30,13 @@ export interface ServicesApiOptions {
   readonly about: Pick<About, "version" | "masters">;
   readonly clock: OutsideClock;
   readonly tracer: Tracer;
-  /** Those of this process, while they are active. */
+  /** Returns the jobs framework while it is active in this process. */
   readonly jobs?: () => RunningJobs | undefined;
-  /** Where /v2/secrets writes. */
+  /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
-  /** Everybody may do everything if left out. */
+  /** If absent, every request is allowed. */
   readonly askMasters?: AskMasters;
-  /** For the way to the active process; null for plain HTTP. */
+  /** TLS settings for proxying to the leader. Null for plain HTTP. */
   readonly trust?: Trust | null;
   readonly tls?: TlsPort;
   readonly allowedHosts?: readonly AllowedHost[];
@@ -45,12 +44,12 @@ export interface ServicesApiOptions {
 }
 
 export interface ServicesApi {
-  /** Rejects if the port is taken. */
+  /** Rejects if the port is in use. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   close(): Promise<void>;
 }
 
-/** Nothing is listened on yet. */
+/** The server does not accept connections until `listen` is called. */
 export function createServicesApi(options: ServicesApiOptions): ServicesApi {
   return new HttpApi(options);
 }
@@ -96,7 +95,7 @@ class HttpApi implements ServicesApi {
     await closed;
   }
 
-  /** A fault of ours is a 500 with a line in the log, and the end of that request only. */
+  /** An unexpected exception is logged and fails only this request, with HTTP 500. */
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     response.on("error", () => response.destroy());
     const left = this.#traffic.enter();
@@ -111,15 +110,18 @@ class HttpApi implements ServicesApi {
     }
   }
 
-  /** Null where the answer is on its way already. */
+  /** Returns null if the response was already started or the client is gone. */
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<Reply | null> {
     const foreign = this.#guard(request.headers);
     if (foreign !== null) return message(403, foreign);
     const target = targetOf(request);
-    if (target === null) return message(400, "The path is not well encoded");
+    if (target === null) return message(400, "The path has invalid percent-encoding");
     if (target.path === "/ping") return pong(request);
     if (this.#traffic.atOnce - this.#events.readers > limits.SERVICES_REQUESTS_MAX)
-      return message(503, `${limits.SERVICES_REQUESTS_MAX} requests are under way (SERVICES_REQUESTS_MAX)`);
+      return message(
+        503,
+        `Too many concurrent requests: the limit is ${limits.SERVICES_REQUESTS_MAX} (SERVICES_REQUESTS_MAX)`,
+      );
     const body = await readBody(request, limits.SERVICES_BODY_BYTES_MAX);
     if (body.kind === "aborted") return null;
     if (body.kind === "too-large")
@@ -150,7 +152,10 @@ class HttpApi implements ServicesApi {
     const admission = await this.#gate?.admit(request, "see", true);
     if (admission?.kind === "refused") return admission.reply;
     if (admission?.rights.seesAll === false)
-      return message(403, "Events are told of all services, and there are some that you may not see");
+      return message(
+        403,
+        "The event stream covers all services, so it requires permission to view all of them",
+      );
     if (this.#events.readers >= limits.EVENT_STREAMS_MAX)
       return message(503, `${limits.EVENT_STREAMS_MAX} event streams are open (EVENT_STREAMS_MAX)`);
     response.writeHead(200, {
@@ -163,7 +168,10 @@ class HttpApi implements ServicesApi {
     return null;
   }
 
-  /** Those of this process; else another's answer is on its way (null), or there is none that answers. */
+  /**
+   * Returns the services if this process is the leader. Otherwise proxies the request and returns null, or an error
+   * response if no leader responds.
+   */
   async #servicesFor(
     request: IncomingMessage,
     response: ServerResponse,
@@ -179,7 +187,7 @@ class HttpApi implements ServicesApi {
       if (address !== undefined && !hasCome) {
         const passed = await passOn(request, response, { to: address, trust, body });
         if (passed.kind === "answered") return null;
-        reason = `The active process at ${address} does not answer: ${passed.reason}`;
+        reason = `The leader at ${address} did not respond: ${passed.reason}`;
         if (passed.kind === "broken") return message(502, reason);
       }
       if (clock.monotonicMs() >= until) return message(502, reason);
@@ -207,7 +215,7 @@ class HttpApi implements ServicesApi {
   }
 }
 
-/** Each process for itself: load balancers ask whether it lives. */
+/** Never proxied, because load balancers use it as this process's liveness check. */
 function pong({ headers, method = "GET" }: IncomingMessage): Reply {
   if (method !== "GET" && method !== "HEAD") return message(405, "Method Not Allowed");
   if (accepts(headers.accept, "text/plain"))

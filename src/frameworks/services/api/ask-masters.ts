@@ -1,5 +1,5 @@
-// Asks the leading master what a caller may do, with what the caller has shown. Over a change of leader the question waits for the
-// next one.
+// Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
+// for the new leader.
 import type { ServiceRule } from "../../../contract/service-rules.ts";
 import { headersOf, type Identity, trustOf } from "../../sdk/identity.ts";
 import type { Outside } from "../../sdk/outside.ts";
@@ -9,10 +9,13 @@ import { VERDICT_TIMEOUT_MS } from "./limits.ts";
 
 const PATH = "/tepui/v1/can-i";
 
-/** @param masters `host:port` of each @param own as whom this process comes to the masters */
+/**
+ * @param masters `host:port` of each master
+ * @param identity this process's own credential
+ */
 export function askMastersBy(outside: Outside, masters: readonly string[], own: Identity = {}): AskMasters {
   const trust = trustOf(own);
-  // What is asked with a caller's own header must not be answered as if this process had asked.
+  // No client certificate: a request with the client's header must not be authenticated as this process.
   const plain = outside.connect(
     trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
   );
@@ -45,7 +48,10 @@ export function askMastersBy(outside: Outside, masters: readonly string[], own: 
   };
 }
 
-/** @param asked whom it has to be about: a master of an older version speaks of whoever asks */
+/**
+ * @param expectedName the principal that the verdict must be about; an older master ignores `as` and reports on the
+ * sender
+ */
 function verdictIn(status: number, text: string, asked: string | undefined): Awaited<ReturnType<AskMasters>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
   const { name, isAllowed, reason, services } = JSON.parse(text) as {
@@ -55,7 +61,11 @@ function verdictIn(status: number, text: string, asked: string | undefined): Awa
     readonly services?: readonly ServiceRule[];
   };
   if (asked !== undefined && name !== asked && name !== null)
-    return { status, isAllowed: false, reason: "the masters know nobody by certificates of others yet" };
+    return {
+      status,
+      isAllowed: false,
+      reason: "the masters are too old to authorize a forwarded client certificate",
+    };
   const rules = services === undefined ? {} : { services };
   const principal = typeof name === "string" ? { name } : {};
   return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules };

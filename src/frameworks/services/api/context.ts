@@ -1,4 +1,4 @@
-// What all handlers have.
+// The dependencies that every handler receives.
 import type { Verbosity } from "../../../contract/verbosity.ts";
 import type { Tracer } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
@@ -13,7 +13,7 @@ import type { Traffic } from "./traffic.ts";
 
 export interface ApiContext extends JobsApiContext {
   readonly services: UsedServices;
-  /** Of the requesting user, on routes that are authorized by path. */
+  /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights;
   readonly secretStore?: KeyStore;
   readonly settings: DefinitionSettings;
@@ -23,17 +23,17 @@ export interface ApiContext extends JobsApiContext {
   readonly traffic: Traffic;
   readonly verbosity: Verbosity;
   readonly about: About;
-  /** Ends this process' turn as the active one. */
+  /** Gives up leadership. */
   readonly abdicate: () => void;
 }
 
-/** What it says of itself. */
+/** Information about this server, for /v2/info and /v2/leader. */
 export interface About {
-  /** Tepui's. */
+  /** The Tepui version. */
   readonly version: string;
-  /** `host:port` at which others reach it. */
+  /** The advertised `host:port`. */
   readonly address: string;
-  /** `host:port` of each. */
+  /** `host:port` of each master. */
   readonly masters: readonly string[];
 }
 
@@ -41,7 +41,7 @@ export function nowText({ clock }: Pick<ApiContext, "clock">): string {
   return timeText(clock.wallMs());
 }
 
-/** Tells event streams of something that only this API knows. */
+/** Publishes an event that originates in the API instead of the core. */
 export function publish(context: ApiContext, eventType: string, fields: object): void {
   context.events.publish({ ...fields, eventType, timestamp: nowText(context) });
 }

@@ -1,10 +1,10 @@
-// Refuses definitions that are too long to be kept, before anything follows from them.
+// Rejects definitions that are too large to store, before the change has any effect.
 import { err, type Result } from "../../../kernel/result.ts";
 import { type Refusal, refusal } from "../definitions/refusal.ts";
 import { DEFINITION_CHARACTERS_MAX } from "../keeper/limits.ts";
 import type { Wanted } from "../model.ts";
 
-/** @param next what comes of a change of `wanted` */
+/** @param next the result of a change to `desired` */
 export function ofGoodSize(wanted: Wanted, next: Result<Wanted, Refusal>): Result<Wanted, Refusal> {
   if (!next.ok) return next;
   for (const [id, spec] of next.value.specs) {

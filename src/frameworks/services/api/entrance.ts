@@ -1,4 +1,4 @@
-// The way of a request to its row in the table of routes: what holds for all of them is checked here, in Marathon's order.
+// Dispatches a request to its route, after the checks that all routes share, in Marathon's order.
 import type { IncomingMessage } from "node:http";
 import { pathOfJob } from "../../../contract/service-rules.ts";
 import { JobForbidden, restrictedJobs } from "../../jobs/api/restricted.ts";
@@ -16,19 +16,19 @@ import type { Route } from "./routes.ts";
 import { type Routed, routed } from "./routing.ts";
 
 export interface Target {
-  /** Decoded, and without slashes that follow each other: clients ask for `/v2/apps//id`. */
+  /** Percent-decoded, with repeated slashes collapsed, because clients request `/v2/apps//id`. */
   readonly path: string;
   readonly query: URLSearchParams;
 }
 
-/** Routes about single services, which are authorized by path; and `info`, which clients read before they deploy. */
+/** Routes that are authorized by service path. Includes `info`, which clients read before they deploy. */
 const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|info)(\/|$)/;
-/** Those of Metronome and Chronos, likewise. */
+/** Metronome and Chronos routes, which are authorized by job path. */
 const OF_JOBS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 
 const UNKNOWN = message(500, "URI not found");
 
-/** Null if it is not well encoded. */
+/** Returns null if the percent-encoding is invalid. */
 export function targetOf({ url = "/" }: IncomingMessage): Target | null {
   const [path = "/", ...query] = url.split("?");
   try {
@@ -39,7 +39,7 @@ export function targetOf({ url = "/" }: IncomingMessage): Target | null {
   }
 }
 
-/** @param gate null where nobody is asked who they are */
+/** @param gate null if authentication is disabled */
 export async function enter(
   services: Services,
   context: ApiContext,
@@ -93,7 +93,9 @@ async function handleAs(
   }
 }
 
-/** Refuses a request for one app, pod or job whether or not it exists, so that the response can name the rule. */
+/**
+ * Rejects a request for a forbidden app, pod or job whether or not it exists, so that the response can name the rule.
+ */
 function refusalOfTarget(rights: Rights, route: Route, { named: { id } }: ApiRequest): Refusal | undefined {
   const isJob = OF_JOBS.test(route.path);
   const isService = /^\/v2\/(apps|pods|queue)\//.test(route.path) && id?.endsWith("*") !== true;

@@ -1,5 +1,5 @@
-// `/v2/events`: everything that happens, to whoever listens. A reader that falls too far behind is cut off, so that it costs a
-// bounded amount of memory and delays nobody. Streams end with this process' turn as the active one.
+// Broadcasts server-sent events on `/v2/events`. A subscriber that falls too far behind is disconnected, which bounds
+// memory and never delays others. All streams end when this process loses leadership.
 import type { ServerResponse } from "node:http";
 import type { OutsideClock, OutsideTimer } from "../../sdk/outside.ts";
 import type { Leadership, MarathonEvent, Services } from "../parts.ts";
@@ -9,7 +9,7 @@ import { timeText } from "./time-text.ts";
 interface Reader {
   readonly response: ServerResponse;
   readonly clientIp: string;
-  /** Empty: all. */
+  /** Event types to send. Empty means all. */
   readonly types: ReadonlySet<string>;
 }
 
@@ -32,7 +32,7 @@ export class EventHub {
     return this.#readers.size;
   }
 
-  /** @param response its head has been sent */
+  /** @param response its headers must already be sent */
   attach(services: Services, response: ServerResponse, clientIp: string, types: readonly string[]): void {
     if (this.#source?.services !== services) {
       this.endAll();

@@ -1,4 +1,4 @@
-// What is in each group, found once for each state of what shall run.
+// An index of each group's children, cached per desired state.
 
 import { parentOf, ROOT } from "../definitions/paths.ts";
 import type { AppDefinition, PathId, PodDefinition } from "../definitions/types.ts";
@@ -30,12 +30,12 @@ export class GroupTree {
     }
   }
 
-  /** Right below it. */
+  /** Direct children only. */
   in(group: PathId): GroupContents {
     return this.#contents.get(group) ?? EMPTY;
   }
 
-  /** Also in groups within it. */
+  /** Includes the apps of all subgroups. */
   appsWithin(group: PathId): readonly AppDefinition[] {
     const { apps, groups } = this.in(group);
     return [...apps, ...groups.flatMap((id) => this.appsWithin(id))];

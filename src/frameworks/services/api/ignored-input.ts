@@ -1,4 +1,5 @@
-// Input that would otherwise be ignored silently: query parameters are refused, Marathon's ignored fields are named in a header.
+// Reports input that Marathon would ignore silently: bad query parameters are rejected, and ignored fields are listed
+// in a Warning header.
 import type { Edit } from "../definitions/edit.ts";
 import { ignoredOf } from "../definitions/ignored.ts";
 import { message, type Reply } from "./reply.ts";
@@ -7,7 +8,7 @@ const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRu
 const WARNED_FIELDS_MAX = 10;
 const WARNING_CHARACTERS_MAX = 1_000;
 
-/** 400 for a parameter whose loss would change what the request does. */
+/** Returns HTTP 400 if ignoring a parameter would change what the request does. */
 export function queryRefusal(
   { method, path }: { readonly method: string; readonly path: string },
   query: URLSearchParams,

@@ -1,15 +1,16 @@
-// What a definition needs from the user who submits it: the Unix users that its tasks run as, and the secrets that they receive.
+// What the submitter of a definition must be authorized for: the Unix users that its tasks run as, and the secrets that
+// they receive.
 import { taskUser } from "../../../contract/service-rules.ts";
 import type { Work } from "../../jobs/definitions/types.ts";
 import type { Secrets } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 
-/** The user of the services' frameworks, which a task inherits if its definition names none. */
+/** The framework user, which a task inherits if its definition has none. */
 const DEFAULT_USER = "root";
 
 export interface LaunchNeeds {
   readonly users: readonly string[];
-  /** Their sources. */
+  /** The secrets' sources. */
   readonly secrets: readonly string[];
 }
 

@@ -1,7 +1,7 @@
-// What clients want to read, and what they send.
+// Content negotiation: checks the Accept and Content-Type headers.
 import type { Route } from "./routes.ts";
 
-/** Whether something of this type may be sent. @param accepted the header Accept */
+/** @param accepted the value of the Accept header */
 export function accepts(accepted: string | undefined, type: string): boolean {
   if (accepted === undefined || accepted.trim() === "") return true;
   const [kind] = type.split("/");
@@ -16,7 +16,7 @@ export function isAcceptable({ type }: Route, accepted: string | undefined): boo
   return accepts(accepted, type === "text" ? "text/plain" : "application/json");
 }
 
-/** A body without a type is taken for JSON. */
+/** A body without a Content-Type is treated as JSON. */
 export function isReadable({ body }: Route, contentType: string | undefined): boolean {
   return (
     body !== "json" ||

@@ -1,25 +1,25 @@
-// Requests at a process that is not the active one go to that, and its answer comes back, event streams too.
+// Proxies requests, including event streams, from a standby to the leader.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { requestCluster, type Trust } from "../../../contract/cluster-request.ts";
 import { PASS_ON_TIMEOUT_MS } from "./limits.ts";
 
-/** A request that has it was passed on already, and is not passed on again. */
+/** Marks a proxied request, which is never proxied again. */
 export const PASSED_ON = "x-marathon-via";
 
-/** Of the connection, not of the request. */
+/** Headers that apply to one connection and must not be forwarded. */
 const HOP_BY_HOP = [
   ...["connection", "keep-alive", "transfer-encoding", "upgrade", "te", "trailer", "expect"],
   "content-length",
 ];
 
 export interface Passing {
-  /** `host:port` */
+  /** The leader's `host:port`. */
   readonly to: string;
   readonly trust: Trust | null;
   readonly body: Uint8Array;
 }
 
-/** `unreached`: nothing has been sent, and another may be asked. */
+/** `unreached` means that nothing was sent, so a retry is safe. */
 export type Passed =
   | { readonly kind: "answered" }
   | { readonly kind: "unreached" | "broken"; readonly reason: string };
@@ -34,7 +34,7 @@ export function passOn(
     const options = { method: request.method ?? "GET", headers, agent: false as const };
     const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, trust);
     let kind: "unreached" | "broken" = "unreached";
-    const timer = setTimeout(() => outgoing.destroy(new Error("no connection in time")), PASS_ON_TIMEOUT_MS);
+    const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PASS_ON_TIMEOUT_MS);
     outgoing.once("socket", (socket) =>
       socket.once("connect", () => {
         clearTimeout(timer);

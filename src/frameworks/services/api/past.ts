@@ -1,4 +1,4 @@
-// What ran before, for requests that lead back to it: found from the versions that apps and pods have had.
+// Reconstructs earlier desired states from the version history of run specs, for rollbacks and version listings.
 import type { Past } from "../definitions/index.ts";
 import { isWithin, parentsOf } from "../definitions/paths.ts";
 import type { PathId } from "../definitions/types.ts";
@@ -11,7 +11,7 @@ export function pastOf(state: ServicesState): Past {
   };
 }
 
-/** Of the whole tree, since there was something in the group; the newest first. */
+/** Returns the root group's versions since the group first had content, newest first. */
 export function versionsOf({ wanted, versions }: ServicesState, group: PathId): readonly string[] {
   const all = new Set([...wanted.groups.values()].map(({ version }) => version));
   let first = wanted.groups.get(group)?.version ?? "";
@@ -27,7 +27,7 @@ export function versionsOf({ wanted, versions }: ServicesState, group: PathId): 
     .reverse();
 }
 
-/** Groups that there are no more come back without their dependencies. */
+/** Groups that have since been deleted are restored without their dependencies. */
 function wantedThen({ wanted, versions }: ServicesState, version: string): Wanted {
   const specs = new Map<PathId, RunSpec>();
   const groups = new Map<PathId, Group>();

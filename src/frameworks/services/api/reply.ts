@@ -1,4 +1,4 @@
-// What handlers answer, in the forms that Marathon has for it.
+// The response type of handlers, and builders for Marathon's response formats.
 import { randomUUID } from "node:crypto";
 import type { Refusal } from "../definitions/index.ts";
 import type { Changed, Locked } from "../parts.ts";
@@ -9,7 +9,7 @@ export interface Reply {
   readonly content?: Content;
 }
 
-/** `pieces` are JSON, too: written one by one, since a list may have ten thousand entries. */
+/** `pieces` is JSON that is rendered incrementally, since a list can have ten thousand entries. */
 export type Content =
   | { readonly kind: "json"; readonly value: unknown }
   | { readonly kind: "pieces"; readonly pieces: Iterable<string> }
@@ -23,7 +23,10 @@ export function json(value: unknown, status = 200, headers: Reply["headers"] = {
   return { status, headers, content: { kind: "json", value } };
 }
 
-/** A list, or `{"name": [...]}`. @param show called row by row, as the answer is written */
+/**
+ * Responds with an array, or with `{"name": [...]}`.
+ * @param render called lazily for each item
+ */
 export function rows<Item>(items: Iterable<Item>, show: (item: Item) => unknown, name?: string): Reply {
   return inPieces(name === undefined ? listPieces(items, show) : fieldPieces(name, listPieces(items, show)));
 }
@@ -51,12 +54,12 @@ export function message(status: number, text: string, more: object = {}): Reply 
   return json({ message: text, ...more }, status);
 }
 
-/** What reads answer about something that is not there; changes answer without `details`. */
+/** Marathon's 404 for reads. Its 404 for writes has no `details`. */
 export function nothingThere(text: string): Reply {
   return message(404, text, { details: [] });
 }
 
-/** The body is JSON, but not of the right form. */
+/** The body is well-formed JSON but does not match the schema. */
 export function invalidJson(path: string, error: string): Reply {
   return message(422, "Invalid JSON", { details: [{ path, errors: [error] }] });
 }
@@ -70,7 +73,9 @@ export function refused(refusal: Refusal | Locked): Reply {
   return message(409, LOCKED, { deployments: refusal.deploymentIds.map((id) => ({ id })) });
 }
 
-/** Clients want an id to wait for, also where there is nothing to do: that one is over at once. */
+/**
+ * Clients expect an id to wait for even if no deployment was needed. An unknown id looks like a finished deployment.
+ */
 export function deploymentIdOf({ deploymentId }: Pick<Changed, "deploymentId">): string {
   return deploymentId ?? randomUUID();
 }

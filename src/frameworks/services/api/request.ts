@@ -1,4 +1,4 @@
-// A request as handlers see it: what its path named, its query, its body.
+// The request type of handlers, and accessors for its path parameters, query and body.
 import type { IncomingMessage } from "node:http";
 import { textOf } from "../../../contract/text-bytes.ts";
 import type { Result } from "../../../kernel/result.ts";
@@ -7,25 +7,25 @@ import type { PathId } from "../definitions/types.ts";
 
 export interface ApiRequest {
   readonly method: string;
-  /** Without query, as it came. */
+  /** The raw path, without the query. */
   readonly path: string;
-  /** What the route's pattern names. */
+  /** Path parameters captured by the route's pattern. */
   readonly named: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
-  /** Empty where there is none. */
+  /** Empty if the request has no body. */
   readonly body: Uint8Array;
   readonly clientIp: string;
-  /** By which the client has called: `http://host:port`. */
+  /** The origin that the client used: `http://host:port`. */
   readonly origin: string;
 }
 
-/** Also `True` and `TRUE`, which clients in Python send; all else is false. */
+/** Parses a boolean query parameter. Case is ignored, because Python clients send `True`. Any other value is false. */
 export function flag({ query }: ApiRequest, name: string, otherwise = false): boolean {
   const value = query.get(name);
   return value === null ? otherwise : value.trim().toLowerCase() === "true";
 }
 
-/** Also `/v2/apps//id`: a path has no relative ids. */
+/** Ids in URLs are always absolute, so `/v2/apps/id` equals `/v2/apps//id`. */
 export function idIn({ named }: ApiRequest): PathId {
   return absolutePath(`/${named.id ?? ""}`);
 }
@@ -38,12 +38,11 @@ export function clientIpOf({ socket }: IncomingMessage): string {
   return (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
 }
 
-/** Marathon's: the id, below the address by which the client came. */
+/** Like Marathon, appends the id directly to the request's origin. */
 export function locationOf({ origin }: ApiRequest, id: string): Readonly<Record<string, string>> {
   return { Location: `${origin}/${id.replace(/^\//, "")}` };
 }
 
-/** What is spoken on its connection. */
 export function schemeOf({ socket }: IncomingMessage): "http" | "https" {
   return "encrypted" in socket && socket.encrypted === true ? "https" : "http";
 }

@@ -1,5 +1,5 @@
-// The services as one caller sees and changes them, where it may not do so with all: apps, pods and groups that it may not see are not
-// there for it, and what would change one that it may not change is refused as a whole.
+// Wraps the services with one client's rights. Apps, pods and groups that the client may not view are hidden, and a
+// change that touches a forbidden path is rejected entirely.
 import { err, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { rollbackTarget } from "../core/healthy-versions.ts";
@@ -14,7 +14,7 @@ import type { Changed, ChangeOptions, Killed, KillOptions, Locked, Services } fr
 import { type LaunchNeeds, needsOfSpec } from "./launch-needs.ts";
 import type { Rights } from "./rights.ts";
 
-/** What handlers use of the services. */
+/** The part of `Services` that handlers use, with authorization failures added to the results. */
 export interface UsedServices extends Pick<Services, "state" | "resetDelay"> {
   change<Refused>(
     change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
@@ -45,7 +45,10 @@ export class RestrictedServices implements UsedServices {
     return this.#seen.state;
   }
 
-  /** The core decides synchronously, so a change that names a Unix user for the first time is tried again once the masters were asked. */
+  /**
+   * The core decides synchronously, so a change with a Unix user that is not yet authorized is retried after the
+   * masters respond.
+   */
   async change<Refused>(
     change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
     options: ChangeOptions = {},
@@ -127,7 +130,7 @@ function actionOf(wanted: Wanted, next: Wanted): string {
   return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
 }
 
-/** The definitions of which the change starts new instances. Scaling down starts none. */
+/** Returns the run specs for which the change launches instances. Scaling down launches none. */
 function launchedBy(
   wanted: Wanted,
   next: Wanted,
@@ -147,7 +150,7 @@ function needsOfAll(specs: readonly (RunSpec | undefined)[]): LaunchNeeds {
   return { users: all.flatMap(({ users }) => users), secrets: all.flatMap(({ secrets }) => secrets) };
 }
 
-/** Apps, pods and groups that differ. Of groups around those only what was asked for counts. */
+/** Returns the ids of changed apps, pods and groups. An ancestor group counts only if its own settings changed. */
 function changedIn(wanted: Wanted, next: Wanted): readonly PathId[] {
   const specs = differing(wanted.specs, next.specs);
   const groups = differing(wanted.groups, next.groups);
@@ -164,7 +167,7 @@ function differing<Value>(
   return [...keysOfChanges(old, next)].filter((id) => old.get(id) !== next.get(id));
 }
 
-/** It comes, goes, or gets a new version with what is in it. */
+/** True if the group was only created, deleted or given a new version because of its contents. */
 function isTouched(old: Group | undefined, next: Group | undefined): boolean {
   if (old === undefined || next === undefined) return true;
   return isSameValue({ ...old, version: next.version }, next);

@@ -1,4 +1,5 @@
-// What the user of one request may do with services, jobs and secrets, by path. Each denial names the rule behind it.
+// The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
+// caused it.
 import { pathOfSecret, ruleFor, type ServiceRule, viewRuleFor } from "../../../contract/service-rules.ts";
 import { absolutePath } from "../definitions/paths.ts";
 import { type Refusal, refusal } from "../definitions/refusal.ts";
@@ -16,7 +17,7 @@ export interface RightsOptions {
   readonly principal: string | null;
   readonly view: Grant;
   readonly change: Grant;
-  /** Asks the masters for run_tasks; undefined if it is allowed. */
+  /** Checks `run_tasks` with the masters. Resolves to undefined if it is allowed. */
   readonly runAs: (user: string) => Promise<Refusal | undefined>;
 }
 
@@ -47,14 +48,14 @@ export class Rights {
     return forbidden(`change_services ${path}`, this.#changeDenial(path));
   }
 
-  /** Both spellings of a source with `..` in it must be allowed, whichever of them is looked up. */
+  /** A source that contains `..` must be allowed both as written and normalized, since either may be looked up. */
   refusalOfSecret(source: string): Refusal | undefined {
     const path = pathOfSecret(source);
     const denial = this.#changeDenial(path) ?? this.#changeDenial(absolutePath(path));
     return forbidden(`secret ${source} needs change_services ${path}`, denial);
   }
 
-  /** False if `refusalToLaunch` cannot decide until `askAbout` has resolved. */
+  /** False if `checkLaunch` cannot decide until `loadUserVerdicts` has resolved. */
   knows({ users }: LaunchNeeds): boolean {
     return users.every((user) => this.#users.has(user));
   }
@@ -89,5 +90,5 @@ function denialBy(rule: ServiceRule | undefined, { denial }: Grant): string | nu
 }
 
 function forbidden(what: string, denial: string | null): Refusal | undefined {
-  return denial === null ? undefined : refusal(403, `Not allowed here (${what}): ${denial}`);
+  return denial === null ? undefined : refusal(403, `Permission denied (${what}): ${denial}`);
 }

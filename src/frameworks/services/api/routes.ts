@@ -1,4 +1,4 @@
-// Every path of the API: who may call it, what it takes, and who answers.
+// The API's route table: method, path, required permission and handler.
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
@@ -46,20 +46,20 @@ import type { ApiRequest } from "./request.ts";
 
 export type Method = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
 
-/** `see`: what runs, and how. `change`: it, or the services themselves. */
+/** `see` covers reads. `change` covers changes to services and to the server itself. */
 export type Permission = "see" | "change";
 
 export type Handler = (context: ApiContext, request: ApiRequest) => Reply | Promise<Reply>;
 
 export interface Route {
   readonly method: Method;
-  /** `{name}` is one component, `{name+}` one or more. Earlier rows come first where several fit. */
+  /** `{name}` matches one path segment and `{name+}` one or more. The first matching route wins. */
   readonly path: string;
   readonly permission: Permission;
   readonly handle: Handler;
-  /** `any`: Marathon reads the body as JSON, whatever its type. */
+  /** With `any`, the body is parsed as JSON regardless of its Content-Type, as in Marathon. */
   readonly body?: "json" | "any";
-  /** Of the answer; JSON if left out. */
+  /** The response's media type. Defaults to JSON. */
   readonly type?: "text";
 }
 

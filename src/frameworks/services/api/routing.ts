@@ -1,4 +1,4 @@
-// Finds the row of a request, or what to answer where there is none.
+// Matches a request to a route.
 import { type Method, ROUTES, type Route } from "./routes.ts";
 
 export type Routed =
@@ -6,7 +6,7 @@ export type Routed =
       readonly kind: "found";
       readonly route: Route;
       readonly named: Readonly<Record<string, string>>;
-      /** That the path takes. */
+      /** All methods that the path supports. */
       readonly methods: readonly Method[];
     }
   | { readonly kind: "other-methods"; readonly methods: readonly Method[] }
@@ -14,7 +14,7 @@ export type Routed =
 
 const patterns = ROUTES.map((route) => ({ route, pattern: patternOf(route.path) }));
 
-/** @param path decoded, without query */
+/** @param path percent-decoded, without the query */
 export function routed(method: string, path: string): Routed {
   const fitting = patterns.flatMap(({ route, pattern }) => {
     const match = pattern.exec(path);
@@ -28,7 +28,7 @@ export function routed(method: string, path: string): Routed {
   return found === undefined ? { kind: "other-methods", methods } : { kind: "found", ...found, methods };
 }
 
-/** A slash at the end changes nothing. */
+/** Trailing slashes are ignored. */
 function patternOf(path: string): RegExp {
   const inner = path
     .replace(/\/$/, "")

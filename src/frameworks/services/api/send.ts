@@ -1,4 +1,4 @@
-// Writes answers. A long one is made piece by piece, with rests in which the process does all else that it has to.
+// Writes responses. Long responses are rendered in time slices, so that they do not block the event loop.
 import type { ServerResponse } from "node:http";
 import { gzipped, isWorthGzip } from "../../../contract/gzip.ts";
 import { ANSWER_SLICE_MS, ANSWER_STALL_MS_MAX } from "./limits.ts";

@@ -1,9 +1,9 @@
-// The ids of tasks and instances that clients send.
+// Parses the task and instance ids that clients send.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 
 const INSTANCE = /^(.+)\.(instance-|marathon-)([^.]+)$/;
 const TASK = /^(.+)\.(instance-|marathon-)([^_.]+)[._][^.]+(\.\d+)?$/;
-/** Those of Marathon before it had instances. */
+/** The task id format from before Marathon introduced instances. */
 const OLD_TASK = /^(.+)[._]([^_.]+)$/;
 const UUID = /^[0-9a-f]{1,8}(-[0-9a-f]{1,4}){3}-[0-9a-f]{1,12}$/i;
 
@@ -14,7 +14,7 @@ export type TaskIdFault =
   | { readonly kind: "no-task-id"; readonly message: string }
   | { readonly kind: "no-uuid"; readonly message: string };
 
-/** Of the task's instance; Marathon's words for what is none. */
+/** Returns the id of the task's instance, or Marathon's error message. */
 export function instanceOfTask(taskId: string): Result<string, TaskIdFault> {
   const task = TASK.exec(taskId);
   const uuid = task?.[3] ?? OLD_TASK.exec(taskId)?.[2];

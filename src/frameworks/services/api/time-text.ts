@@ -1,4 +1,4 @@
-// Moments as Marathon writes them.
+// Formats timestamps as Marathon does.
 export function timeText(wallMs: number): string {
   return new Date(wallMs).toISOString();
 }

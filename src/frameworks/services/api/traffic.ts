@@ -1,20 +1,22 @@
-// How many requests there are and were.
+// Counts active requests and completed responses.
 
 export class Traffic {
   readonly #byStatus: Map<number, number> = new Map();
   #atOnce = 0;
 
-  /** Being answered. */
   get atOnce(): number {
     return this.#atOnce;
   }
 
-  /** By the first digit of the answer's status. */
+  /** Response counts by status class (2 for 2xx, and so on). */
   get byStatus(): ReadonlyMap<number, number> {
     return this.#byStatus;
   }
 
-  /** @returns to be called with the answer's status */
+  /**
+   * Counts a new request.
+   * @returns a function to call with the response's status
+   */
   enter(): (status: number) => void {
     this.#atOnce += 1;
     return (status) => {

@@ -13,7 +13,10 @@ const UNCHANGEABLE = {
   pod: "persistent volumes cannot be updated",
 } as const;
 
-/** @param next the result of a change to `wanted` @param state with it, the retained volumes of deleted services count too */
+/**
+ * @param next the result of a change to `desired`
+ * @param state if given, the retained volumes of deleted services are checked too
+ */
 export function withSameVolumes(
   wanted: Wanted,
   next: Result<Wanted, Refusal>,

@@ -1,5 +1,5 @@
-// One question over a socket of its own: whether somebody listens, or the status that an HTTP server answers with. Thousands a
-// minute are asked, and no more is read than that.
+// Sends one probe on a new socket: a TCP connect, or an HTTP request of which only the status line is parsed. Raw
+// sockets keep thousands of probes per minute cheap.
 import { lookup } from "node:dns/promises";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -16,7 +16,7 @@ export type Ask = (question: Question) => Promise<Answer>;
 
 const STATUS_LINE = /^HTTP\/\d(?:\.\d)? (\d{3})/;
 
-/** Real sockets. It remembers the addresses of agents' names for a while. */
+/** Creates a prober that uses real sockets and caches DNS lookups of agent hostnames. */
 export function newAsk(): Ask {
   const addresses = new Map<string, { readonly untilMs: number; readonly found: Promise<string> }>();
   const resolve = (host: string, family: 4 | 6): Promise<string> => {
@@ -41,7 +41,7 @@ function ask(question: Question, address: string): Promise<Answer> {
   const { port, protocol, timeoutMs } = question;
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
-    const timer = setTimeout(() => end(`no answer in ${timeoutMs / 1_000} s`), timeoutMs);
+    const timer = setTimeout(() => end(`no response within ${timeoutMs / 1_000} s`), timeoutMs);
     const end = (why: string): void => {
       clearTimeout(timer);
       socket.destroy();
@@ -55,14 +55,17 @@ function ask(question: Question, address: string): Promise<Answer> {
       });
       return;
     }
-    // Who serves it may have a certificate of his own making, as with Marathon.
+    // Like Marathon, accept self-signed certificates.
     const stream = protocol === "HTTP" ? socket : connectTls({ socket, rejectUnauthorized: false });
     readStatus(stream, resolve, end);
     stream.write(requestOf(question));
   });
 }
 
-/** A server that is cut off in its answer would take it for a fault: the rest is read as well, while nobody waits for it. */
+/**
+ * Reports the status as soon as it arrives, then drains the response, because servers log an early disconnect as an
+ * error.
+ */
 function readStatus(stream: Socket, tell: (answer: Answer) => void, end: (why: string) => void): void {
   let text = "";
   let bytes = 0;
@@ -71,18 +74,18 @@ function readStatus(stream: Socket, tell: (answer: Answer) => void, end: (why: s
     if (text.length < STATUS_LINE_CHARACTERS_MAX) text += part.toString("latin1");
     const answer = answerIn(text);
     if (answer !== undefined) tell(answer);
-    if (bytes > ANSWER_BYTES_MAX) end("the answer is too long");
+    if (bytes > ANSWER_BYTES_MAX) end("the response is too long");
   });
   stream.on("error", (error) => end(error.message));
-  stream.once("close", () => end("the connection was closed without an answer"));
+  stream.once("close", () => end("the connection was closed without a response"));
 }
 
-/** Undefined as long as its first line is not whole. */
+/** Returns undefined until the status line is complete. */
 function answerIn(text: string): Answer | undefined {
   if (!text.includes("\n") && text.length < STATUS_LINE_CHARACTERS_MAX) return undefined;
   const status = STATUS_LINE.exec(text)?.[1];
   return status === undefined
-    ? { kind: "none", why: "the answer is not HTTP" }
+    ? { kind: "none", why: "the response is not HTTP" }
     : { kind: "status", status: Number(status) };
 }
 
@@ -97,7 +100,7 @@ function requestOf({ path, host, port }: Question): string {
   ].join("\r\n");
 }
 
-/** What may not stand in a request's first line is written as a URL has it; escapes that are there stay. */
+/** Percent-encodes bytes that are not allowed in a request line. Existing escapes are preserved. */
 function encoded(path: string): string {
   const bytes = [...Buffer.from(path, "utf8")];
   const text = bytes

@@ -1,11 +1,11 @@
-// What one health check of a task has said up to now, and what follows from its next answer. Pure.
+// The state machine of one health check of one task. It performs no I/O.
 import { healthBy } from "../core/health.ts";
 import type { InstanceTask } from "../model.ts";
 import type { Answer } from "./ask.ts";
 import type { HealthQuestion } from "./questions.ts";
 
 export type Verdict =
-  /** It is not up yet, and has time; or the answer is one that does not count. */
+  /** The result is ignored: a failure during the grace period, or a 1xx status with `ignoreHttp1xx`. */
   | { readonly kind: "nothing" }
   | { readonly kind: "healthy" }
   | { readonly kind: "unhealthy"; readonly cause: string; readonly isGivenUp: boolean };
@@ -13,7 +13,7 @@ export type Verdict =
 export class CheckHealth {
   readonly #question: HealthQuestion;
   readonly #startedAt: number;
-  /** It has answered well once: until then it is asked more often. */
+  /** True once the check has passed. Until then the task is probed more often. */
   isUp: boolean;
   #failures: number;
 
@@ -40,7 +40,7 @@ export class CheckHealth {
   }
 }
 
-/** Undefined if all is well. */
+/** Returns undefined if the probe succeeded. */
 function faultIn(answer: Answer): string | undefined {
   if (answer.kind === "none") return answer.why;
   if (answer.kind === "listens" || (answer.status >= 200 && answer.status < 400)) return undefined;

@@ -1,5 +1,5 @@
-// Asks running tasks how they are, as their definitions say, and tells the core. Tasks are asked each at its own moment, so that ten
-// thousand of them are a steady trickle.
+// Runs the health and readiness checks of running tasks and reports the results to the core. Probes are jittered, so
+// that ten thousand tasks cause a steady load instead of bursts.
 import { addressText } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Clock, Random, Timer, Tracer } from "../../../kernel/ports.ts";
@@ -28,7 +28,7 @@ export interface CheckerOptions {
   readonly tell: (input: Input) => void;
 }
 
-/** What is asked of one task. */
+/** A task that is being checked. */
 interface Checked {
   readonly appId: string;
   readonly taskId: string;
@@ -37,7 +37,7 @@ interface Checked {
   isOver: boolean;
 }
 
-/** One health check of it. */
+/** One health check of a task. */
 interface Asked {
   readonly checked: Checked;
   readonly known: CheckHealth;
@@ -47,7 +47,7 @@ interface Asked {
 export class Checker {
   readonly #options: CheckerOptions;
   readonly #turns: Turns = new Turns(CHECKS_AT_ONCE_MAX);
-  /** By instance: an app's has one task. */
+  /** By instance id. An app instance has exactly one task. */
   readonly #checked: Map<string, Checked> = new Map();
   readonly #changed: Set<string> = new Set();
   readonly #results: Input[] = [];
@@ -144,7 +144,10 @@ export class Checker {
     );
   }
 
-  /** Soon while it starts; from then on each task has its own moment in the interval. */
+  /**
+   * Delay until the next probe: short during startup, random once after the first success, and then the check's
+   * interval.
+   */
   #delay({ known, question }: Asked, wasUp: boolean, { kind }: Verdict, attempt: number): number {
     const { intervalMs } = question;
     if (known.isUp) return wasUp ? intervalMs : this.#share(intervalMs);
@@ -189,7 +192,7 @@ export class Checker {
     checked.timers.add(timer);
   }
 
-  /** Part of an interval, another for each task. */
+  /** Returns a random fraction of the interval. */
   #share(intervalMs: number): number {
     return (intervalMs * this.#options.random.uint32()) / 2 ** 32;
   }
@@ -204,7 +207,7 @@ export class Checker {
   }
 }
 
-/** Before it answers well for the first time. */
+/** Exponential backoff between probes until the first success. */
 function soon(attempt: number, intervalMs: number): number {
   return Math.min(FIRST_CHECKS_MS_MIN * 2 ** attempt, intervalMs);
 }

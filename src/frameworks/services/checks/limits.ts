@@ -1,16 +1,19 @@
-// Every bound of the checks, with its unit.
+// Limits and intervals of health and readiness checks.
 
-/** Checks under way; more wait for their turn. */
+/** Maximum number of concurrent probes. Further probes are queued. */
 export const CHECKS_AT_ONCE_MAX = 1_000;
-/** A new instance is asked after this time, and then less and less often, until it answers well: deployments wait for it. Milliseconds. */
+/**
+ * Initial probe delay for a new instance. It doubles until the check passes, and is short because deployments wait for
+ * the result.
+ */
 export const FIRST_CHECKS_MS_MIN = 100;
-/** Results of so long go to the core together. Milliseconds. */
+/** Results are batched for this long before they are reported to the core. */
 export const RESULTS_MS = 50;
-/** Changes of instances of so long are looked at together. Milliseconds. */
+/** Instance changes are batched for this long before they are processed. */
 export const CHANGES_MS = 50;
-/** Of an answer; the rest is cut off. Bytes. */
+/** The connection is closed after this many bytes of a response. */
 export const ANSWER_BYTES_MAX = 64 * 1024;
-/** The first line of an answer. Characters. */
+/** Maximum length of an HTTP status line. */
 export const STATUS_LINE_CHARACTERS_MAX = 1_024;
-/** Addresses of agents' names are asked for again after this time. Milliseconds. */
+/** How long DNS lookups of agent hostnames are cached. */
 export const ADDRESS_MS_MAX = 10_000;

@@ -1,11 +1,11 @@
-// Which checks of a task the services make themselves, and where: Marathon's HTTP, HTTPS and TCP checks, and its readiness checks.
-// Those of Mesos are its agent's business.
+// Derives the probes that the scheduler sends to a task: Marathon's HTTP, HTTPS and TCP health checks, and readiness
+// checks. Mesos health checks run on the agent instead.
 import { ipVersionOf } from "../../../kernel/address.ts";
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
 import { isOnHost, portsOfApp } from "../placement/spec-ports.ts";
 
-/** All are put to the user's own instance and to nothing else. */
+/** The target is always the instance itself. */
 export interface Question {
   readonly protocol: "HTTP" | "HTTPS" | "TCP";
   readonly host: string;
@@ -16,11 +16,11 @@ export interface Question {
 }
 
 export interface HealthQuestion extends Question {
-  /** Index among those of the app. */
+  /** Index in the app's health checks. */
   readonly check: number;
   readonly intervalMs: number;
   readonly graceMs: number;
-  /** 0: it is never given up. */
+  /** With 0, the task is never killed. */
   readonly failuresMax: number;
   readonly ignores1xx: boolean;
 }
@@ -78,7 +78,10 @@ function indexOfPort(app: AppDefinition, { portName = "http-api" }: ReadinessChe
   return portsOfApp(app).findIndex(({ name }) => name === portName);
 }
 
-/** On the host if the port is published there, else in the task's own network. Undefined: it has no such port. */
+/**
+ * Returns the host port if the port is mapped, and otherwise the container's address. Undefined if there is no such
+ * port.
+ */
 function addressOf(
   app: AppDefinition,
   { hostPorts, ipAddresses }: InstanceTask,
@@ -86,13 +89,13 @@ function addressOf(
   { port = 0, portIndex = 0, ipProtocol = "IPv4" }: AppHealthCheck,
 ): { readonly host: string; readonly port: number } | undefined {
   const { address = place.host } = place;
-  // An agent advertises one address. If that is IPv4, only its hostname can lead to an IPv6 address.
+  // An agent advertises one address. If that is IPv4, only its hostname can resolve to an IPv6 address.
   const host = ipProtocol === "IPv6" && ipVersionOf(address) === 4 ? place.host : address;
   const own = ipAddresses.find(({ protocol }) => protocol === ipProtocol)?.ipAddress ?? host;
   const isBridged = app.networks.some(({ mode }) => mode === "container/bridge");
   if (port > 0) return { host: isBridged ? host : own, port };
   const hostPort = hostPorts[portIndex] ?? 0;
-  // On the host's network the task has the host's addresses, and they need no look-up.
+  // On the host network, the task reports the host's IP addresses, which need no DNS lookup.
   if (hostPort > 0) return { host: isOnHost(app.networks) ? own : host, port: hostPort };
   const { containerPort = 0 } = portsOfApp(app)[portIndex] ?? {};
   return containerPort > 0 ? { host: own, port: containerPort } : undefined;

@@ -1,11 +1,11 @@
-// What the core wants done outside. Each leaves only after all that led to it is kept, in this order, and may get lost with its
-// connection: what tasks really do is asked for after the next subscription.
+// Side effects that the core requests. They run in order, each only after the state changes that caused it are
+// persisted. A call can be lost with the connection; reconciliation after the next subscription repairs that.
 import type { OfferOperation } from "../../../contract/types.ts";
 import type { MarathonEvent } from "../parts.ts";
 
 export type Action = SchedulerAction | { readonly kind: "event"; readonly event: MarathonEvent };
 
-/** As RECONCILE names it. */
+/** A task in a RECONCILE call. */
 export interface AskedTask {
   readonly taskId: string;
   readonly agentId?: string;
@@ -25,12 +25,14 @@ export type SchedulerAction =
       readonly kind: "kill";
       readonly taskId: string;
       readonly agentId?: string;
-      /** Absent: as the task was launched. */
+      /** Defaults to the grace period that the task was launched with. */
       readonly graceSeconds?: number;
     }
-  /** All tasks where there is none in the list. */
+  /** An empty list requests implicit reconciliation of all tasks. */
   | { readonly kind: "reconcile"; readonly tasks: readonly AskedTask[] }
-  /** The roles that the framework shall have (UPDATE_FRAMEWORK). Given before the first revive in them, and with each subscription. */
+  /**
+   * Sets the framework's roles (UPDATE_FRAMEWORK). Sent on each subscription and before the first REVIVE in a new role.
+   */
   | { readonly kind: "roles"; readonly roles: readonly string[] }
   | { readonly kind: "revive"; readonly roles: readonly string[] }
   | { readonly kind: "suppress"; readonly roles: readonly string[] };

@@ -1,4 +1,5 @@
-// What fails is started again more and more slowly. A new configuration begins anew, and so does what has not failed for long.
+// Exponential launch backoff for failing run specs. The backoff resets when the configuration changes or after a long
+// time without failures.
 
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec } from "../model.ts";
@@ -8,13 +9,13 @@ import { type Aim, aimOf } from "./deployments.ts";
 import { noteRecovery } from "./failures.ts";
 import { backoffOf, configOf } from "./spec.ts";
 
-/** An instance has ended by itself. */
+/** Starts or increases the backoff after an instance terminated without being killed. */
 export function delayLaunches(core: Core, instance: Instance): void {
   const spec = specOf(core, instance);
   if (spec === undefined || isReplaced(spec, aimOf(core, instance.specId))) return;
   const { ms: first, factor, msMax } = backoffOf(spec);
   const known = core.book.delays.get(instance.specId);
-  // Several that fail at once, or during the delay, count once.
+  // Failures during the current delay count as one.
   if (known !== undefined && core.nowMs < known.until) return;
   const isRecent = known !== undefined && core.nowMs < known.until + msMax;
   const ms = Math.min(isRecent ? Math.max(known.ms, 1) * factor : first, msMax);
@@ -23,7 +24,10 @@ export function delayLaunches(core: Core, instance: Instance): void {
   keep(core, { kind: "delay", id: instance.specId, value: delay });
 }
 
-/** The delay of a configuration ends when another takes its place; its failure streak ends when it is stable again. */
+/**
+ * Resets the backoff of a configuration that is being replaced, and the failure streak of a run spec that is stable
+ * again.
+ */
 export function endOldDelay(core: Core, specId: PathId, aim: Aim): void {
   noteRecovery(core, specId);
   const delay = core.book.delays.get(specId);
@@ -32,12 +36,12 @@ export function endOldDelay(core: Core, specId: PathId, aim: Aim): void {
   if (spec === undefined || isReplaced(spec, aim)) forgetDelay(core, specId);
 }
 
-/** What fails while it is replaced says nothing of what comes. */
+/** Failures of the outgoing configuration must not delay the new one. */
 function isReplaced(spec: RunSpec, aim: Aim): boolean {
   return aim.spec === undefined || (aim.isReplacing && configOf(spec) !== configOf(aim.spec));
 }
 
-/** False: there is none. */
+/** @returns false if the run spec has no delay */
 export function forgetDelay(core: Core, specId: PathId): boolean {
   if (!core.book.delays.has(specId)) return false;
   core.book.delays.delete(specId);

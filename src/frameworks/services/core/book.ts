@@ -1,5 +1,5 @@
-// The state that readers see, changed in place. A reader's copy never changes: what it has seen is copied before the next change,
-// once, so that a step costs what it changes and not what there is.
+// The mutable state behind `ServicesState` snapshots. Collections are copy-on-write, so a snapshot never changes and a
+// core step copies only the collections that it modifies.
 import type { PathId } from "../definitions/types.ts";
 import type {
   Delay,
@@ -23,7 +23,7 @@ export class Book {
   readonly deployments = new SharedMap<string, Deployment>();
   readonly delays = new SharedMap<PathId, Delay>();
   readonly lastFailures = new SharedMap<PathId, TaskFailure>();
-  /** Maps and sets inside of maps that no reader has seen: they may be changed. */
+  /** Nested maps and sets that are in no snapshot and can be modified in place. */
   private own = new WeakSet<object>();
 
   snapshot(offers: ReadonlyMap<PathId, OfferStatistics>): ServicesState {
@@ -53,7 +53,7 @@ export class Book {
     if (members.size === 0) this.instancesOf.delete(specId);
   }
 
-  /** The oldest first. */
+  /** Adds the version as the newest, or moves it to the end. */
   putVersion(id: PathId, version: string, spec: RunSpec): void {
     const known = this.versions.get(id);
     const versions =
@@ -86,7 +86,7 @@ export class Book {
   }
 }
 
-/** A map that copies itself before it changes if somebody has it. */
+/** A map that copies itself on the first write after a snapshot. */
 export class SharedMap<Key, Value> {
   private map = new Map<Key, Value>();
   private isSeen = false;
@@ -119,7 +119,7 @@ export class SharedMap<Key, Value> {
     if (this.map.has(key)) this.mine().delete(key);
   }
 
-  /** As it is now and stays. */
+  /** Returns a view that later writes do not affect. */
   seen(): ReadonlyMap<Key, Value> {
     this.isSeen = true;
     return this.map;

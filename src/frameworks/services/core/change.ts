@@ -1,4 +1,5 @@
-// Changes of what shall run. Each gets a version, is compared with what there was, and becomes a deployment of all that differs.
+// Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
+// difference becomes a deployment.
 import { uuidFrom } from "../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { keysOfChanges } from "../definitions/changed-map.ts";
@@ -17,10 +18,10 @@ import { forgetDeleted, keepDeletion, keepVersion, versioned } from "./versions.
 
 type Specs = Map<PathId, RunSpec | undefined>;
 
-/** As Marathon says it of each deployment that another one replaces. */
+/** Marathon's failure reason for a superseded deployment. */
 const CANCELLED = "The upgrade has been cancelled";
 
-/** @param next gives undefined where it refuses: then nothing happens */
+/** @param next returns the new desired state, or undefined to reject the change */
 export function changeWanted(
   core: Core,
   next: (wanted: Wanted, version: string) => Wanted | undefined,
@@ -32,7 +33,7 @@ export function changeWanted(
   if (asked === undefined) return ok(undefined);
   const restarted = new Set(options.restart);
   const specs = differing(wanted.specs, asked.specs, restarted);
-  // What is deleted waits for nobody.
+  // A deletion is never blocked by a running deployment.
   const locked = [...specs].filter(([id, spec]) => spec !== undefined && core.deploymentOf.has(id));
   if (locked.length > 0 && options.force !== true) {
     return err({
@@ -63,7 +64,7 @@ function deleteVolumes(core: Core, specId: PathId): void {
   }
 }
 
-/** Ends instances; with `scale` there are so many fewer afterwards. */
+/** Kills instances. With `scale`, also lowers the instance count so that they are not replaced. */
 export function killInstances(
   core: Core,
   ids: readonly string[],
@@ -83,7 +84,10 @@ export function killInstances(
   return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
 }
 
-/** Rolls back to the last healthy versions; with `force` all stays as it is now. Undefined: there is none. */
+/**
+ * Rolls back to the last healthy versions. With `force`, only stops the deployment.
+ * @returns undefined if there is no such deployment
+ */
 export function cancelDeployment(
   core: Core,
   id: string,
@@ -104,7 +108,10 @@ export function cancelDeployment(
   return deploy(core, newVersion(core), targets, wantedOf(core).groups, reason);
 }
 
-/** Replaces the deployments that work on these, and takes over what they have not done. @param specs with their versions */
+/**
+ * Starts a deployment that supersedes those affecting the same run specs and takes over their unfinished work.
+ * @param specs the changed run specs, already versioned
+ */
 function deploy(
   core: Core,
   version: string,
@@ -135,7 +142,7 @@ function deploy(
   if (!isEmpty) {
     beginDeployment(core, { id, version, steps, step: 0, startedAt: core.nowMs, before, after: specs });
   }
-  // Whoever finds the deployment's entry and not all of these takes them from there.
+  // After a crash between the deployment's entry and these, `load` restores the desired versions from the deployment.
   for (const [groupId, value] of changedGroups) keep(core, { kind: "group", id: groupId, value });
   for (const [specId, spec] of specs) {
     keep(core, { kind: "wanted", id: specId, value: spec === undefined ? undefined : versionOf(spec) });
@@ -149,7 +156,7 @@ export function wantedOf({ book }: Core): Wanted {
   return { groups: book.groups.seen(), specs: book.specs.seen() };
 }
 
-/** Makes it what shall run, in memory. */
+/** Updates the desired state in memory only. */
 function want(core: Core, id: PathId, spec: RunSpec | undefined): void {
   const old = core.book.specs.get(id);
   if (spec !== undefined) core.book.specs.set(id, spec);
@@ -162,7 +169,10 @@ function want(core: Core, id: PathId, spec: RunSpec | undefined): void {
   keep(core, { kind: "failure", id, value: undefined });
 }
 
-/** Those that are new, gone, of other content, or restarted. Who asks for any port keeps the one that was given out. */
+/**
+ * Returns the run specs that were added, deleted, changed or restarted. A service port of 0 counts as equal to the port
+ * already assigned.
+ */
 export function differing(
   old: Wanted["specs"],
   next: Wanted["specs"],
@@ -183,7 +193,9 @@ export function differing(
   return specs;
 }
 
-/** Groups change with what is in them; an app or a pod makes those that it is in. */
+/**
+ * Applies group changes, gives the ancestors of every changed id the new version, and creates missing parent groups.
+ */
 function takeGroups(
   core: Core,
   groups: ReadonlyMap<PathId, Group>,

@@ -1,5 +1,5 @@
-// The core's working state: the book that readers see, what is worked out from it, and what the present step leaves behind. Steps
-// change it in place; what must survive the process goes out as entries, what the world shall do as actions.
+// The core's working state: the state that readers see, indexes derived from it, and the output of the current core
+// step. A step mutates it in place and outputs entries to persist and actions to run.
 import type { Random } from "../../../kernel/ports.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
@@ -18,68 +18,76 @@ export interface Core {
   readonly book: Book;
   readonly random: Random;
   readonly placing: Pick<CorePorts, "place" | "secret" | "principal">;
-  /** Wall time of the present step, milliseconds. */
+  /** Wall time of the current core step, in milliseconds. */
   nowMs: number;
-  /** Of the present step. */
+  /** Output of the current core step. */
   entries: Kept[];
   actions: Action[];
-  /** Of the present step, too: each may leave as soon as it is kept, without those after it. */
+  /**
+   * Earlier output of the current step. A part's actions can run once its entries are persisted, without waiting for
+   * later parts.
+   */
   readonly parts: Left[];
-  /** Apps and pods whose instances may not be as they shall be. */
+  /** Run specs whose instances may differ from the desired state. */
   readonly untended: Set<PathId>;
   readonly wakes: Wakes;
-  /** Instances without a place, by what they are of; the longest waiting first. */
+  /** The launch queue: ids of unplaced instances by run spec, oldest first. */
   readonly waiting: Map<PathId, Set<string>>;
   readonly waitingRoles: WaitingRoles;
-  /** How many instances do their work. */
+  /** Number of ready instances by run spec. */
   readonly ready: Map<PathId, number>;
-  /** Instances with tasks, by agent. */
+  /** Ids of instances that have tasks, by agent. */
   readonly onAgent: Map<string, Set<string>>;
-  /** The addresses that the instances on these agents have been updated to. */
+  /** The last address written to the instances of each agent. */
   readonly agentAddresses: Map<string, string>;
-  /** Apps and pods of which one instance shall run on every agent, as they are now. */
+  /** The current versions of run specs that run one instance on every agent. */
   readonly everywhere: Map<PathId, RunSpec>;
   readonly runs: Map<string, Run>;
-  /** The deployment that works on it: one at most. */
+  /** The deployment that affects each run spec. There is at most one. */
   readonly deploymentOf: Map<PathId, string>;
   readonly servicePorts: ServicePorts;
   readonly tallies: OfferTallies;
   readonly demand: Demand;
-  /** Instances that left volumes behind, until an offer brings them: by id, in which role, and how long they are worth waiting for. */
+  /**
+   * Removed instances whose volumes must be destroyed when they are offered, by instance id. Offers in `role` are
+   * requested until `untilMs`.
+   */
   readonly litter: Map<string, { readonly role: string; readonly untilMs: number }>;
-  /** Tasks to ask for at the end of the step: of thousands that are slow to start each would be a call of its own. */
+  /**
+   * Tasks to reconcile at the end of the step, batched so that thousands of slow launches do not cause one call each.
+   */
   questions: AskedTask[];
-  /** When an instance's tasks were asked for, or told to end, last. */
+  /** When each instance's tasks were last reconciled or sent a kill. */
   readonly askedAt: Map<string, number>;
-  /** Agents that will be taken out, with the inverse offers that say so. */
+  /** Agents with scheduled maintenance, and the ids of their inverse offers. */
   readonly leaving: Map<string, Set<string>>;
-  /** Agents that are being drained, and give instances time until others do their work. */
+  /** Draining agents. They let instances run for a while so that replacements can start first. */
   readonly draining: Set<string>;
   isSubscribed: boolean;
-  /** Of the leading master. */
+  /** The leading master's region. */
   homeRegion: string | undefined;
   reconcileAt: number;
-  /** Of the newest version that was given out. */
+  /** Timestamp of the newest version issued. */
   versionMs: number;
 }
 
-/** What has to be kept, and what is to be done after that. */
+/** Entries to persist, and the actions to run afterwards. */
 export interface Left {
   readonly entries: readonly Kept[];
   readonly actions: readonly Action[];
 }
 
-/** Whether offers are wanted, by role. */
+/** Revive and suppress state, by role. */
 export interface Demand {
-  /** All that the framework has been given; it leaves none while it runs. */
+  /** The framework's roles. A role is never removed while the process runs. */
   readonly roles: Set<string>;
-  /** Something waits there that did not when offers were asked for last. */
+  /** Roles in which an instance was queued since the last REVIVE. */
   readonly isNew: Set<string>;
-  /** Offers were refused since then. */
+  /** Roles in which an offer filter was set since the last REVIVE. */
   readonly isRefused: Set<string>;
   readonly isSuppressed: Set<string>;
   revivedAt: number;
-  /** When offers came, or were asked for, last. */
+  /** Time of the last offer or REVIVE. */
   heardAt: number;
 }
 
@@ -94,13 +102,13 @@ export function newDemand(): Demand {
   };
 }
 
-/** What is worked out of a deployment. */
+/** Data derived from a running deployment. */
 export interface Run {
-  /** The step in which an app or a pod gets its instances, or loses them. */
+  /** Index of the step that scales, restarts or stops each run spec. */
   readonly stepOf: ReadonlyMap<PathId, number>;
-  /** Their instances are replaced. */
+  /** Run specs that get a rolling update. */
   readonly restarted: ReadonlySet<PathId>;
-  /** Of the present step: not there yet. */
+  /** Run specs that the current step still waits for. */
   open: Set<PathId>;
 }
 
@@ -146,7 +154,7 @@ export function act(core: Core, action: SchedulerAction): void {
   core.actions.push(action);
 }
 
-/** What `work` leaves is set aside, for a part of its own. */
+/** Runs `work` and returns its output instead of adding it to the current part. */
 export function leftBy(core: Core, work: () => void): Left {
   const { entries, actions } = core;
   core.entries = [];
@@ -158,7 +166,7 @@ export function leftBy(core: Core, work: () => void): Left {
   return left;
 }
 
-/** All until now. */
+/** Closes a part that holds all output so far. */
 export function endPart(core: Core): void {
   core.parts.push({ entries: core.entries, actions: core.actions });
   core.entries = [];
@@ -170,13 +178,12 @@ export function tell(core: Core, eventType: string, fields: Readonly<Record<stri
   core.actions.push({ kind: "event", event });
 }
 
-/** Newer than all before, whatever the clock does. */
+/** Returns a version newer than all earlier ones, even if the clock went backwards. */
 export function newVersion(core: Core): string {
   core.versionMs = Math.max(core.nowMs, core.versionMs + 1);
   return writeTime(core.versionMs);
 }
 
-/** As readers see it. */
 export function snapshotOf({ book, tallies }: Core): ServicesState {
   return book.snapshot(tallies.statistics());
 }
@@ -186,12 +193,12 @@ export function instancesOf(core: Core, specId: PathId): readonly Instance[] {
   return [...ids].flatMap((id) => core.book.instances.get(id) ?? []);
 }
 
-/** The definition that it was made of. */
+/** Returns the version of the run spec that the instance was created from. */
 export function specOf(core: Core, { specId, specVersion }: Instance): RunSpec | undefined {
   return core.book.versions.get(specId)?.get(specVersion);
 }
 
-/** Adds to a set in a map, or takes out of it; no empty set stays. */
+/** Adds a value to a multimap. `removeFrom` deletes sets that become empty. */
 export function addTo<Key, Value>(sets: Map<Key, Set<Value>>, key: Key, value: Value): void {
   const known = sets.get(key);
   if (known === undefined) sets.set(key, new Set([value]));

@@ -1,17 +1,17 @@
-// Whether offers are wanted, by role. Each call costs the master an allocation, so they are asked for only when something new waits
-// and some may have been refused since they were asked for last; and they are turned off when nothing waits.
+// Revives and suppresses offers by role. A REVIVE costs the master an allocation run, so it is sent only when an
+// instance was newly queued and filters may be in place. Roles with an empty launch queue are suppressed.
 import type { PathId } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { act, type Core } from "./core.ts";
 import { OFFER_SILENCE_MS_MAX, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { roleOf } from "./spec.ts";
 
-/** Something waits for an offer now. */
+/** Records that an instance of the run spec needs an offer. */
 export function wantOffers(core: Core, spec: RunSpec): void {
   core.demand.isNew.add(roleOf(spec));
 }
 
-/** After a subscription a master may hold any filter. */
+/** Call after subscribing: the master's filters and suppressed roles are then unknown. */
 export function forgetDemand(core: Core): void {
   const { demand } = core;
   act(core, { kind: "roles", roles: [...demand.roles] });
@@ -23,7 +23,7 @@ export function forgetDemand(core: Core): void {
   demand.revivedAt = Number.NEGATIVE_INFINITY;
 }
 
-/** Asks for offers, or for none, as the end of the step needs it. */
+/** Sends the REVIVE and SUPPRESS calls that are due at the end of a core step. */
 export function settleDemand(core: Core): void {
   if (!core.isSubscribed) return;
   const { demand } = core;
@@ -38,7 +38,7 @@ export function settleDemand(core: Core): void {
   revive(core, [...open].filter(isDue));
 }
 
-/** Refused offers would have come back by now: the last call may have got lost. */
+/** True if all filters should have expired and still no offer arrived, so the last REVIVE may have been lost. */
 function isUnheard(core: Core, open: ReadonlySet<string>): boolean {
   if (core.waiting.size === 0 || open.size === 0) return false;
   const at = core.demand.heardAt + OFFER_SILENCE_MS_MAX;
@@ -65,7 +65,7 @@ function revive(core: Core, roles: readonly string[]): void {
   act(core, { kind: "revive", roles });
 }
 
-/** Roles in which something waits that may start now. */
+/** Roles with a launchable instance, a run spec for every agent, or volumes to destroy. */
 function openRoles(core: Core): ReadonlySet<string> {
   const roles = new Set(core.waitingRoles.open((specId) => !isDelayed(core, specId)));
   for (const spec of core.everywhere.values()) roles.add(roleOf(spec));

@@ -1,14 +1,14 @@
-// Deployments under way: which of their steps is reached, and what each app or pod shall be until its own comes.
+// Tracks running deployments: the current step of each, and the target of each run spec at that step.
 import type { PathId } from "../definitions/types.ts";
 import type { Deployment, DeploymentAction, RunSpec } from "../model.ts";
 import { type Core, keep, tell } from "./core.ts";
 import { healthChecksOf, rollbackMsOf, versionOf } from "./spec.ts";
 
-/** What an app or a pod shall be now. */
+/** The state that a run spec should converge to now. */
 export interface Aim {
-  /** Undefined: gone. */
+  /** Undefined if the run spec should not exist. */
   readonly spec: RunSpec | undefined;
-  /** Instances of other configurations are replaced; else only their number counts. */
+  /** True during a rolling update. Otherwise only the instance count matters. */
   readonly isReplacing: boolean;
 }
 
@@ -31,7 +31,7 @@ export function beginDeployment(core: Core, deployment: Deployment): void {
   skipStarts(core, deployment.id);
 }
 
-/** Its entry is in the store already. */
+/** Tracks a deployment that is already persisted. */
 export function resumeDeployment(core: Core, deployment: Deployment): void {
   const stepOf = new Map<PathId, number>();
   const restarted = new Set<PathId>();
@@ -50,7 +50,7 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
   core.wakes.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, deployment.id);
 }
 
-/** An app or a pod has become what the present step makes of it. */
+/** Records that a run spec has completed the current step, and advances the deployment after the last one. */
 export function reached(core: Core, specId: PathId): void {
   const id = core.deploymentOf.get(specId);
   const run = core.runs.get(id ?? "");
@@ -58,19 +58,19 @@ export function reached(core: Core, specId: PathId): void {
   if (run.open.size === 0) nextStep(core, id);
 }
 
-/** Whether the present step of its deployment waits for it. */
+/** Whether the current step of a deployment waits for the run spec. */
 export function isAwaited(core: Core, specId: PathId): boolean {
   return core.runs.get(core.deploymentOf.get(specId) ?? "")?.open.has(specId) === true;
 }
 
 interface Rest {
-  /** What its instances are now, or are to become at present. */
+  /** The version that its instances have, or are being moved to. */
   readonly from: RunSpec | undefined;
-  /** Absent: its turn has not come. */
+  /** Absent if its step has not started. */
   readonly action?: "Scale" | "Restart";
 }
 
-/** What a deployment has not done yet. */
+/** Returns the work that a deployment has not completed, by run spec. */
 export function unfinishedOf(core: Core, id: string): ReadonlyMap<PathId, Rest> {
   const [deployment, run] = [core.book.deployments.get(id), core.runs.get(id)];
   const rests = new Map<PathId, Rest>();
@@ -88,14 +88,17 @@ export function unfinishedOf(core: Core, id: string): ReadonlyMap<PathId, Rest> 
   return rests;
 }
 
-/** It ends as it is. */
+/** Stops a deployment without rolling it back. */
 export function dropDeployment(core: Core, deployment: Deployment, reason: string): void {
   forget(core, deployment);
   const plan = planOf(deployment);
   tell(core, "deployment_failed", { id: deployment.id, plan, reason });
 }
 
-/** When it leads back by itself, by the earliest of its labels; never if it leads back already. */
+/**
+ * Time of the automatic rollback: the earliest that the run specs' labels request. Undefined for a deployment that is
+ * itself a rollback.
+ */
 export function rollbackAt({ after, before, startedAt }: Deployment): number | undefined {
   let earliest: number | undefined;
   for (const [id, spec] of after) {
@@ -128,7 +131,7 @@ function nextStep(core: Core, id: string): void {
   skipStarts(core, id);
 }
 
-/** To start with no instances takes no time. */
+/** Start actions launch no instances, so they complete immediately. */
 function skipStarts(core: Core, id: string): void {
   const { steps = [], step = 0 } = core.book.deployments.get(id) ?? {};
   for (const { action, specId } of steps[step] ?? []) if (isStart(action)) reached(core, specId);
@@ -153,7 +156,7 @@ function idsOf(step: readonly DeploymentAction[] = []): Set<PathId> {
   return new Set(step.map(({ specId }) => specId));
 }
 
-/** Older clients want the groups before and after it as well, and are content with their ids. */
+/** Older clients expect the `original` and `target` groups, but read only their ids. */
 function planOf({ id, steps, version }: Deployment): object {
   return { id, steps: steps.map(shownStep), version, original: { id: "/" }, target: { id: "/", version } };
 }
@@ -171,7 +174,7 @@ function tellStep(core: Core, deployment: Deployment, eventType: string): void {
   tell(core, eventType, { plan: planOf(deployment), currentStep });
 }
 
-/** Checks come with the first step that an app has, and go with its last. */
+/** Emits Marathon's events for health checks that the current step adds or removes. */
 function tellHealthChecks(core: Core, deployment: Deployment): void {
   for (const { action, specId } of deployment.steps[deployment.step] ?? []) {
     if (action === "StopApplication") {

@@ -1,10 +1,13 @@
-// What a change would lead to, for those who look before they make it. Nothing happens.
+// Plans a deployment without running it.
 import type { Deployment, Wanted } from "../model.ts";
 import { differing } from "./change.ts";
 import { planSteps } from "./plan.ts";
 import { versioned } from "./versions.ts";
 
-/** The steps of the deployment from one to the other. @param version newer than all that there are */
+/**
+ * Returns the steps that lead from `old` to `next`.
+ * @param version must be newer than all existing versions
+ */
 export function stepsBetween(old: Wanted, next: Wanted, version: string): Deployment["steps"] {
   const changed = differing(old.specs, next.specs, new Set());
   const before = new Map([...changed.keys()].map((id) => [id, old.specs.get(id)]));

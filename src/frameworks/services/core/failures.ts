@@ -1,5 +1,5 @@
-// Records the last failure of a service and counts consecutive ones. Recovery is persisted too, so that a crash loop can be
-// diagnosed from the store alone, without a clock.
+// Records the last failure of a run spec and counts consecutive failures. Recovery is persisted too, so that a crash
+// loop can be diagnosed from the store alone, without a clock.
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, TaskFailure } from "../model.ts";
 import { type Core, instancesOf, keep } from "./core.ts";
@@ -7,13 +7,13 @@ import { isReady } from "./instances.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "./limits.ts";
 
 export interface RecordedFailure extends TaskFailure {
-  /** The task ended before its agent had started it. */
+  /** The task failed before its agent had started it. */
   readonly neverStarted?: boolean;
   /** Absent after recovery, for lost tasks, and in records of older releases. */
   readonly streak?: { readonly count: number; readonly stableAfterMs: number };
 }
 
-/** Ends that are the task's own fault. TASK_KILLED is recorded only for failed health checks. */
+/** Terminal states caused by the task itself. TASK_KILLED is recorded only for failed health checks. */
 const OWN: ReadonlySet<string> = new Set(["TASK_FAILED", "TASK_ERROR", "TASK_FINISHED", "TASK_KILLED"]);
 
 export function recordFailure(

@@ -1,4 +1,5 @@
-// What health and readiness checks say, whoever makes them. Only a change of mind is worth an entry in the store.
+// Applies health and readiness check results, from the scheduler's own checks and from agents. Only transitions are
+// persisted.
 
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { Health, Instance, InstanceTask } from "../model.ts";
@@ -11,7 +12,7 @@ import { findTask } from "./tasks.ts";
 
 export interface HealthResult {
   readonly taskId: string;
-  /** Index among those of its app; 0 if left out. */
+  /** Index in the app's health checks. Defaults to 0. */
   readonly check?: number;
   readonly isHealthy: boolean;
   readonly cause?: string;
@@ -43,7 +44,10 @@ export function takeReadiness(
   putInstance(core, { ...instance, tasks });
 }
 
-/** Mesos' own checks come with the updates of their task; each says one result, and answers to questions repeat it. */
+/**
+ * Applies the Mesos health check result in a status update. Reconciliation repeats the last result, which must not
+ * count as another failure.
+ */
 export function withHealth(
   core: Core,
   instance: Instance,
@@ -57,7 +61,7 @@ export function withHealth(
   return judged(core, instance, task, { taskId: task.id, check, isHealthy });
 }
 
-/** What one of its checks has said last. */
+/** Returns the latest result of one of the task's health checks. */
 export function healthBy({ checks, health }: InstanceTask, check: number): Health | undefined {
   return checks === undefined ? health : (checks[check] ?? undefined);
 }
@@ -95,7 +99,7 @@ function judged(core: Core, instance: Instance, task: InstanceTask, result: Heal
   return { ...rest, checks, ...(health === undefined ? {} : { health }) };
 }
 
-/** The worst of them; undefined while all are well that have answered, and some have not. */
+/** Returns the worst result, or undefined if some checks have no result yet and the others pass. */
 function together(checks: readonly (Health | null)[]): Health | undefined {
   const known = checks.filter((each) => each !== null);
   const worst = known.reduce((a, b) => (b.consecutiveFailures > a.consecutiveFailures ? b : a));
@@ -122,7 +126,7 @@ function next(core: Core, known: Health | undefined, { isHealthy, cause }: Healt
   };
 }
 
-/** It ends, and starts again. */
+/** Kills an instance that exceeded `maxConsecutiveFailures`. It is then relaunched. */
 function giveUp(core: Core, instance: Instance, task: InstanceTask, { cause = "" }: HealthResult): void {
   tell(core, "unhealthy_instance_kill_event", {
     appId: instance.specId,

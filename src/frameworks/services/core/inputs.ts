@@ -1,29 +1,31 @@
-// What the core is told, one thing at a time. What people ask for comes by `Services`, not by these.
+// Events that the core consumes. User requests arrive through `Services` instead.
 import type { InverseOffer, Offer, TaskStatus } from "../../../contract/types.ts";
 
 export type Input =
-  /** Also after each new leader: earlier offers are void, and what tasks do is asked for anew. */
+  /** Also sent after a master failover: earlier offers are invalid, and tasks must be reconciled. */
   | { readonly kind: "subscribed"; readonly frameworkId: string; readonly homeRegion?: string }
   | { readonly kind: "disconnected" }
   | { readonly kind: "offers"; readonly offers: readonly Offer[] }
   | { readonly kind: "rescinded"; readonly offerId: string }
-  /** Agents that will be taken out: what runs there is replaced first. */
+  /** Agents are scheduled for maintenance, and their instances should be replaced first. */
   | { readonly kind: "inverse-offers"; readonly offers: readonly InverseOffer[] }
-  /** To be acknowledged when the promise of `take` has resolved. */
+  /** Acknowledge the update only after the promise from `handle` has resolved. */
   | { readonly kind: "status"; readonly status: TaskStatus }
-  /** One result of a health check that the services make themselves; those of Mesos come with the status. */
+  /**
+   * A result of a health check that the scheduler runs itself. Results of Mesos health checks arrive in status updates.
+   */
   | {
       readonly kind: "health";
       readonly taskId: string;
-      /** Index among the health checks of its app. */
+      /** Index in the app's health checks. */
       readonly check: number;
       readonly isHealthy: boolean;
-      /** Shown as the cause of the last failure. */
+      /** Reported as `lastFailureCause`. */
       readonly cause?: string;
-      /** So many failures in a row that the instance is ended. */
+      /** The check reached `maxConsecutiveFailures`, so the instance must be killed. */
       readonly isGivenUp?: boolean;
     }
-  /** All readiness checks of a task together. */
+  /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }
-  /** The moment that was asked for has come. */
+  /** The core's timer fired. */
   | { readonly kind: "time" };

@@ -1,4 +1,4 @@
-// Changes of single instances, each with its entry in the store, its event and the indexes that follow from it.
+// State transitions of a single instance. Each one updates the store entry and the indexes, and emits the event.
 
 import { minOf } from "../../../kernel/lists.ts";
 import { uuidFrom } from "../../../kernel/random.ts";
@@ -11,13 +11,13 @@ import { LAUNCH_SILENCE_MS_MAX, LITTER_MS_MAX } from "./limits.ts";
 import { isServing } from "./serving.ts";
 import { countOf, graceSecondsOf, isOnEveryAgent, roleOf, versionOf } from "./spec.ts";
 
-/** One more that waits for a place. */
+/** Adds a new instance to the launch queue. */
 export function createInstance(core: Core, spec: RunSpec): void {
   putInstance(core, newInstance(core, spec));
   wantOffers(core, spec);
 }
 
-/** Not yet known to anybody. */
+/** Builds an instance without adding it to the state. */
 export function newInstance(core: Core, spec: RunSpec): Instance {
   const { id } = spec.definition;
   return {
@@ -42,7 +42,10 @@ export function putInstance(core: Core, next: Instance): void {
   if (old?.condition !== next.condition || old.goal !== next.goal) tellInstance(core, next);
 }
 
-/** Whoever is active next makes others in the place of those that only waited, and hears from agents which have begun to start. */
+/**
+ * Transitions that need not be persisted: the next leader recreates instances that were never launched, and learns of
+ * staging and starting tasks by reconciliation.
+ */
 function isPassing(old: Instance | undefined, { condition, goal, incarnation }: Instance): boolean {
   if (old === undefined) return condition === "Scheduled" && incarnation === 0;
   const isStarting = condition === "Staging" || condition === "Starting";
@@ -58,8 +61,8 @@ const COMING: ReadonlySet<Condition> = new Set([
 ]);
 
 /**
- * It comes up, and nobody waits for this one alone: of thousands that start at once, looking at all of them for each would take for
- * ever.
+ * True for a launch transition that cannot affect convergence. Converging scans all instances of the run spec, so doing
+ * it on every transition would be quadratic in a large launch.
  */
 function isOnItsWay(core: Core, old: Instance, next: Instance): boolean {
   const isComing = COMING.has(old.condition) && COMING.has(next.condition) && next.condition !== "Scheduled";
@@ -86,12 +89,12 @@ export function updateAgentAddress(core: Core, agentId: string, address: string)
   }
 }
 
-/** A detail that a new leader learns by itself: it is not worth an entry in the store. */
+/** Updates an instance in memory only, for details that the next leader can learn again. */
 export function noteInstance(core: Core, next: Instance): void {
   core.book.putInstance(next);
 }
 
-/** It has ended for good, or is given up. */
+/** Expunges an instance that terminated permanently or is considered lost. */
 export function removeInstance(core: Core, instance: Instance, condition: Condition): void {
   const old = core.book.instances.get(instance.id);
   core.book.deleteInstance(instance);
@@ -108,14 +111,15 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
 }
 
 /**
- * Ends its tasks. With the goal "Running" it starts again, on its volumes if it has any, as `version` if one is given; else it goes,
- * or with "Stopped" waits with its volumes.
+ * Kills the instance's tasks. `goal` decides what follows: "Running" relaunches it (on its volumes, and as `version` if
+ * given), "Stopped" retains it with its volumes, and "Decommissioned" removes it.
  */
 export function endInstance(core: Core, instance: Instance, goal: Goal, version?: string): void {
   const next = { ...instance, goal, specVersion: version ?? instance.specVersion };
   const isLost = instance.condition === "Unreachable" || instance.condition === "UnreachableInactive";
   if (isAtRest(instance)) rest(core, next, instance.condition);
-  // Nobody can tell it now. If its agent comes back it is told then, and another need not wait for that, unless for its volumes.
+  // The kill cannot be delivered now; if the agent returns, the task is killed as unknown. A replacement has to wait
+  // only if it needs the volumes.
   else if (isLost && (goal === "Decommissioned" || !hasVolumes(instance))) {
     removeInstance(core, instance, "Gone");
   } else {
@@ -124,12 +128,15 @@ export function endInstance(core: Core, instance: Instance, goal: Goal, version?
   }
 }
 
-/** Ends an instance that is no longer needed, and retains its volumes. Only an explicit request decommissions one that has any. */
+/**
+ * Stops an instance that is no longer needed, and retains its volumes. Only an explicit request decommissions an
+ * instance with volumes.
+ */
 export function retireInstance(core: Core, instance: Instance): void {
   endInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned");
 }
 
-/** Sends a kill for each task that may run, and remembers when. */
+/** Sends a KILL for each non-terminal task and records the time for retries. */
 export function killTasks(core: Core, instance: Instance): void {
   core.askedAt.set(instance.id, core.nowMs);
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
@@ -138,11 +145,11 @@ export function killTasks(core: Core, instance: Instance): void {
   }
 }
 
-/** What becomes of an instance none of whose tasks runs. */
+/** Requeues or removes an instance whose tasks are all terminal. */
 export function rest(core: Core, instance: Instance, ended: Condition): void {
   core.askedAt.delete(instance.id);
   const spec = specOf(core, instance);
-  // Where one runs on every agent, the next offer makes a new one.
+  // For a run spec that runs on every agent, the next offer creates a new instance.
   const isDone = instance.goal === "Stopped" || (spec !== undefined && isOnEveryAgent(spec));
   if (instance.goal === "Decommissioned" || (isDone && !hasVolumes(instance))) {
     removeInstance(core, instance, ended === "Scheduled" ? "Killed" : ended);
@@ -155,24 +162,24 @@ export function rest(core: Core, instance: Instance, ended: Condition): void {
   if (instance.goal === "Running" && spec !== undefined) wantOffers(core, spec);
 }
 
-/** It has no task that runs or may: it waits for a place, or is stopped. */
+/** True if the instance has no active task: it is queued or stopped. */
 export function isAtRest({ condition }: Instance): boolean {
   return condition === "Scheduled";
 }
 
-/** It has data on the disk of its agent. */
+/** True if the instance has persistent volumes on its agent. */
 export function hasVolumes({ place }: Instance): boolean {
   return place !== undefined && place.volumes.length > 0;
 }
 
-/** It runs, and by its checks it does its work. */
+/** True if the instance is running and passes its health and readiness checks. */
 export function isReady(core: Core, instance: Instance): boolean {
   if (instance.condition !== "Running") return false;
   const spec = specOf(core, instance);
   return spec === undefined || isServing(spec, instance);
 }
 
-/** When it was started, or made where it was not: its age for those that choose by it. */
+/** When the instance was launched, or queued if it has no tasks. `killSelection` sorts by this time. */
 export function bornAt({ tasks, since }: Instance): number {
   const starts = Object.values(tasks).map(
     ({ startedAt, stagedAt }: InstanceTask) => startedAt ?? stagedAt ?? since,
@@ -185,7 +192,7 @@ export function graceMsOf(core: Core, instance: Instance): number {
   return spec === undefined ? 0 : graceSecondsOf(spec) * 1_000;
 }
 
-/** It was in the store. */
+/** Indexes an instance that was loaded from the store. */
 export function addIndexes(core: Core, instance: Instance): void {
   index(core, undefined, instance);
 }
@@ -217,12 +224,12 @@ function countWaiting(core: Core, instance: Instance | undefined, by: 1 | -1): v
   if (spec !== undefined) core.waitingRoles.count(roleOf(spec), spec.definition.id, by);
 }
 
-/** Its app or pod, if it waits for an offer. */
+/** Returns the instance's run spec id if the instance is in the launch queue. */
 function waitsFor(instance: Instance | undefined): string | undefined {
   return instance?.condition === "Scheduled" && instance.goal === "Running" ? instance.specId : undefined;
 }
 
-/** Where its tasks run or may. */
+/** Returns the agent on which the instance has active tasks. */
 function agentOf(instance: Instance | undefined): string | undefined {
   return instance === undefined || isAtRest(instance) ? undefined : instance.place?.agentId;
 }

@@ -1,4 +1,4 @@
-// The order in which instances end when a service is scaled down or updated.
+// The order in which instances are killed when a run spec is scaled down or updated.
 import type { Instance, RunSpec } from "../model.ts";
 import { fieldsWith } from "../placement/constraints.ts";
 import { valueAt } from "../placement/whereabouts.ts";
@@ -8,7 +8,7 @@ import { isOldestFirst } from "./spec.ts";
 
 /**
  * Instances that serve no traffic come first, then those in the largest GROUP_BY groups, then by `killSelection`.
- * @param staying instances that do not end but count towards their groups
+ * @param staying instances that are not killed but count towards their groups
  */
 export function inKillOrder(
   core: Core,
@@ -24,7 +24,7 @@ export function inKillOrder(
   if (fields.length > 0) {
     const sizes = new Map<string, number>();
     for (const each of staying) joinGroups(sizes, fields, each);
-    // Counted from the last survivor, `peers` is the size that an instance's groups have after it ends.
+    // Counting from the last survivor makes `peers` the size of an instance's groups after it is killed.
     for (const key of keys.toReversed()) key.peers = joinGroups(sizes, fields, key.each);
     keys.sort((a, b) => a.use - b.use || b.peers - a.peers);
   }

@@ -1,5 +1,6 @@
-// Agents that will be taken out: by planned maintenance, which inverse offers announce, or by a drain, which their tasks do. What runs
-// there is replaced elsewhere first. A master repeats inverse offers after each subscription; of a drain the instances remember it.
+// Tracks agents that are leaving, either for maintenance (announced by inverse offers) or by draining (announced in
+// status updates). Their instances are replaced elsewhere first. The master resends inverse offers after each
+// subscription; a drain is persisted in the instances.
 import type { InverseOffer, Offer } from "../../../contract/types.ts";
 import type { Instance } from "../model.ts";
 import { act, addTo, type Core } from "./core.ts";
@@ -9,7 +10,7 @@ export function isAgentLeaving({ leaving, draining }: Core, agentId: string): bo
   return leaving.has(agentId) || draining.has(agentId);
 }
 
-/** Its tasks run or may, on an agent that will be taken out. */
+/** True if the instance has active tasks on a leaving agent. */
 export function isLeaving(core: Core, instance: Instance): boolean {
   return !isAtRest(instance) && instance.place !== undefined && isAgentLeaving(core, instance.place.agentId);
 }
@@ -22,7 +23,7 @@ export function takeInverseOffers(core: Core, offers: readonly InverseOffer[]): 
   }
 }
 
-/** Its agent is being drained, and gives it some time. */
+/** Records that the instance's agent is draining. */
 export function noteDrain(core: Core, instance: Instance): Instance {
   const { place } = instance;
   if (place === undefined || place.isDraining === true) return instance;
@@ -33,7 +34,7 @@ export function noteDrain(core: Core, instance: Instance): Instance {
   return next;
 }
 
-/** After a subscription: inverse offers are made anew, and drains are not. */
+/** Call after subscribing. The master resends inverse offers but does not announce drains again. */
 export function recallLeaving(core: Core): void {
   core.leaving.clear();
   core.draining.clear();
@@ -42,7 +43,10 @@ export function recallLeaving(core: Core): void {
   }
 }
 
-/** Offers say of each agent whether it will be away: of some that may have been called off. One that is drained is not offered. */
+/**
+ * Detects cancelled maintenance and drains: an offer carries the agent's unavailability, and a draining agent is never
+ * offered.
+ */
 export function noteStaying(core: Core, offers: readonly Offer[]): void {
   for (const { agent_id, unavailability } of offers) {
     const wasDraining = core.draining.delete(agent_id.value);
@@ -52,7 +56,7 @@ export function noteStaying(core: Core, offers: readonly Offer[]): void {
   }
 }
 
-/** Its instances stay, and will be told of another drain. */
+/** Clears the drain flag of the agent's instances, so that a later drain is noticed. */
 function forgetDrain(core: Core, agentId: string): void {
   for (const id of [...(core.onAgent.get(agentId) ?? [])]) {
     const instance = core.book.instances.get(id);
@@ -62,7 +66,7 @@ function forgetDrain(core: Core, agentId: string): void {
   }
 }
 
-/** An agent may go when nothing of ours runs there. */
+/** Accepts the inverse offers of agents that no longer run any of this framework's tasks. */
 export function letAgentsGo(core: Core): void {
   for (const [agentId, ids] of core.leaving) {
     if (ids.size === 0 || core.onAgent.has(agentId)) continue;

@@ -1,4 +1,4 @@
-// Begins with what the store holds, wherever the process before this one stopped.
+// Restores the core from the store, at whichever point the previous leader stopped writing.
 import type { PathId } from "../definitions/types.ts";
 import type { Deployment, RunSpec } from "../model.ts";
 import { type Core, keep } from "./core.ts";
@@ -48,7 +48,9 @@ function loadVersions(
   }
 }
 
-/** A change is in the store as soon as its deployment is; which versions it wants may still be missing beside it. */
+/**
+ * A change is committed once its deployment is persisted. Its `wanted` entries may be missing, and are rewritten here.
+ */
 function resume(core: Core, deployments: Deployment[], wanted: ReadonlyMap<PathId, string>): void {
   for (const deployment of deployments.sort((a, b) => (a.version < b.version ? -1 : 1))) {
     core.versionMs = Math.max(core.versionMs, readTime(deployment.version));

@@ -1,9 +1,9 @@
-// Why an app or a pod still waits: what became of the offers that it was tried on.
+// Offer statistics for the launch queue: why offers did not match a run spec.
 import type { PathId } from "../definitions/types.ts";
 import type { OfferStatistics, Rejections, RejectReason, UnusedOffer } from "../model.ts";
 import { UNUSED_OFFERS_MAX } from "./limits.ts";
 
-/** Marathon's order: an offer that is refused for one reason was not asked for those after it. */
+/** In Marathon's order. An offer that is rejected for one reason is not checked for the later ones. */
 export const REASONS: readonly RejectReason[] = [
   "UnfulfilledRole",
   "UnfulfilledConstraint",
@@ -17,12 +17,12 @@ export const REASONS: readonly RejectReason[] = [
   "DeclinedScarceResources",
 ];
 
-/** Of all apps and pods that were tried. */
+/** Offer statistics of all run specs. */
 export class OfferTallies {
   private readonly tallies = new Map<PathId, OfferTally>();
   private shown: ReadonlyMap<PathId, OfferStatistics> | undefined;
 
-  /** For a new entry in it. */
+  /** Returns the run spec's tally for updating, and invalidates the cached statistics. */
   of(id: PathId): OfferTally {
     this.shown = undefined;
     const known = this.tallies.get(id);
@@ -36,7 +36,7 @@ export class OfferTallies {
     if (this.tallies.delete(id)) this.shown = undefined;
   }
 
-  /** Offers were asked for again for these: those from now on are the newest. */
+  /** Call on REVIVE: resets the `lastOffers` statistics of these run specs. */
   newRound(ids: Iterable<PathId>): void {
     for (const id of ids) this.tallies.get(id)?.newRound();
     this.shown = undefined;
@@ -48,7 +48,7 @@ export class OfferTallies {
   }
 }
 
-/** Offers by where they ended: at a reason, or `used`. */
+/** Number of offers by outcome: a reject reason, or `used`. */
 type Ends = Map<RejectReason | "used", number>;
 
 class OfferTally {
@@ -58,7 +58,7 @@ class OfferTally {
   private lastUnusedAt: number | undefined;
   private round: Ends = new Map();
   private sinceLaunch: Ends = new Map();
-  /** By agent, the newest last. */
+  /** By agent, oldest first. */
   private readonly unusedOffers = new Map<string, UnusedOffer>();
   private shown: OfferStatistics | undefined;
 

@@ -1,5 +1,5 @@
-// Gives instances that wait a place on offers: what has waited longest first, each app or pod spread over the offers at hand. What
-// is placed is kept before the offer is accepted, so that no leader after this one can miss it.
+// Matches queued instances to offers, oldest first, and spreads each run spec over the available offers. A placement is
+// persisted before the offer is accepted, so the next leader knows every launched task.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../model.ts";
@@ -14,17 +14,20 @@ import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } f
 import { configOf, hasConstraints, isResident, roleOf } from "./spec.ts";
 import { vacanciesOf } from "./tend.ts";
 
-/** An offer that is being used up. */
+/** An offer and the operations planned on it so far. */
 interface Open {
   rest: OfferRest;
   readonly operations: OfferOperation[];
-  /** Of the instances that were placed on it. */
+  /** Output of the instances placed on this offer. */
   readonly launched: Left[];
-  /** By role, the fewest CPUs that were too many: in a full cluster a thousand apps are refused for the same reason. */
+  /**
+   * The smallest CPU request that did not fit, by role. In a full cluster this rejects thousands of apps without
+   * matching each.
+   */
   readonly tooManyCpus: Map<string, number>;
 }
 
-/** The offers that arrived together, split once by whether their agents are being taken out. */
+/** Offers that arrived together, partitioned once by whether their agent is leaving. */
 interface Batch {
   readonly open: readonly Open[];
   readonly staying: readonly Open[];
@@ -58,7 +61,7 @@ export function takeOffers(core: Core, offers: readonly Offer[]): void {
   answer(core, open);
 }
 
-/** Volumes and reservations of instances that will not come back there are nobody's. */
+/** Destroys offered volumes and reservations that no instance will use again. */
 function tidy(core: Core, open: Open): void {
   const agentId = open.rest.offer.agent_id.value;
   const { operations, rest } = release(open.rest, (id) => {
@@ -93,7 +96,7 @@ function answer(core: Core, open: readonly Open[]): void {
     act(core, { kind: "decline", offerIds: [...ids], refuseSeconds: seconds });
 }
 
-/** Where an old one finds no place, a new one may: they do not wait for each other. */
+/** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */
 function byConfig(core: Core, ids: Iterable<string>): Iterable<readonly [RunSpec, readonly Instance[]]> {
   const groups = new Map<string, readonly [RunSpec, Instance[]]>();
   for (const id of ids) {
@@ -107,7 +110,7 @@ function byConfig(core: Core, ids: Iterable<string>): Iterable<readonly [RunSpec
   return groups.values();
 }
 
-/** @param waiting instances of one configuration */
+/** @param waiting queued instances that have the same configuration */
 function placeWaiting(core: Core, spec: RunSpec, waiting: readonly Instance[], batch: Batch): void {
   const { open, staying, leaving } = batch;
   const neighbours = neighboursOf(core, spec);
@@ -124,7 +127,7 @@ function placeWaiting(core: Core, spec: RunSpec, waiting: readonly Instance[], b
   spread(core, free, neighbours, staying);
 }
 
-/** One on each offer in turn, as long as any takes one. */
+/** Places instances round-robin until no offer fits another one. */
 function spread(
   core: Core,
   waiting: readonly Instance[],
@@ -141,7 +144,7 @@ function spread(
       if (instance === undefined) return;
       const result = tryPlace(core, instance, neighbours, offer);
       if (result === "placed") at++;
-      // Constraints may allow later what they refuse now: they look at where the others are.
+      // Constraints depend on the other placements, so a rejected offer may match in the next round.
       if (result === "placed" || result === "UnfulfilledConstraint") useful.push(offer);
     }
     if (at === placedBefore) return;
@@ -166,7 +169,7 @@ function placeEverywhere(core: Core, spec: RunSpec, open: readonly Open[]): void
   }
 }
 
-/** Where others are that stay: constraints look at it; without any nobody does. */
+/** Returns the instances that the run spec's constraints are evaluated against. */
 function neighboursOf(core: Core, spec: RunSpec): Instance[] {
   if (!hasConstraints(spec)) return [];
   // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
@@ -211,14 +214,16 @@ function tryPlace(core: Core, instance: Instance, neighbours: Instance[], offer:
   return "placed";
 }
 
-/** Negative where more than its CPUs and its role decide: then others are refused for reasons of their own. */
+/**
+ * Returns the CPU request, or -1 if matching depends on more than CPUs and role, so that `tooManyCpus` does not apply.
+ */
 function plainCpusOf(spec: RunSpec): number {
   if (spec.kind === "pod" || hasConstraints(spec) || isResident(spec)) return -1;
   const { acceptedResourceRoles, executorResources, cpus } = spec.definition;
   return acceptedResourceRoles === undefined && executorResources === undefined ? cpus : -1;
 }
 
-/** Where it ran before counts only if its data is there. */
+/** Drops the previous placement unless the instance has volumes there. */
 function withoutPlace(instance: Instance): Instance {
   if (hasVolumes(instance)) return instance;
   const { place: _, ...rest } = instance;

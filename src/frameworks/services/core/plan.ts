@@ -1,5 +1,5 @@
-// Steps of a deployment, as Marathon makes them: what goes, then what is new (with no instances yet), then each by its
-// dependencies, those that others need first.
+// Plans the steps of a deployment as Marathon does: stop deleted run specs, create new ones with no instances, then
+// scale and restart in dependency order.
 import type { PathId } from "../definitions/types.ts";
 import type { DeploymentAction, DeploymentActionName, Group, RunSpec, Wanted } from "../model.ts";
 import { configOf, countOf, dependenciesOf } from "./spec.ts";
@@ -7,10 +7,13 @@ import { configOf, countOf, dependenciesOf } from "./spec.ts";
 type Specs = ReadonlyMap<PathId, RunSpec | undefined>;
 type Verb = "Start" | "Stop" | "Scale" | "Restart";
 
-/** What an earlier deployment was about to make of an app or a pod when it ended. */
+/** Actions that a superseded deployment had started but not completed. */
 export type Unfinished = Map<PathId, "Scale" | "Restart">;
 
-/** @param before and `after` have the same keys: all that changes. Empty: there is nothing to do */
+/**
+ * `before` and `after` have the same keys: the changed run specs.
+ * @returns no steps if there is nothing to do
+ */
 export function planSteps(
   before: Specs,
   after: Specs,
@@ -50,14 +53,14 @@ function actionOf(verb: Verb, spec: RunSpec, specId: PathId): DeploymentAction {
 }
 
 /**
- * Ids in levels, as Marathon makes them: by the longest way through what each depends on, whether that changes too or not. Where they
- * depend on each other in a ring, all of it may come at once.
+ * Groups ids into levels by their longest dependency chain, as Marathon does. Unchanged dependencies count too. A cycle
+ * is cut where it is found.
  */
 function byDependency(ids: readonly PathId[], wanted: Wanted): readonly (readonly PathId[])[] {
   const levelOf = new Map<PathId, number>();
   const needs = new Needs(wanted);
 
-  /** How many come before it, one after the other. */
+  /** Length of the id's longest dependency chain. */
   function level(id: PathId): number {
     const known = levelOf.get(id);
     if (known !== undefined) return known;
@@ -77,7 +80,7 @@ function byDependency(ids: readonly PathId[], wanted: Wanted): readonly (readonl
   return levels;
 }
 
-/** What each app or pod depends on: by itself, and by the groups that it is in. */
+/** Resolves the dependencies of a run spec, including those of its ancestor groups. */
 class Needs {
   private readonly wanted: Wanted;
   private readonly expanded = new Map<PathId, readonly PathId[]>();
@@ -94,7 +97,7 @@ class Needs {
     return named.flatMap((each) => this.inside(each)).filter((each) => each !== id);
   }
 
-  /** The app or pod of that id, or all of the group. */
+  /** Expands an id to the run spec itself, or to all run specs in the group. */
   private inside(id: PathId): readonly PathId[] {
     if (this.wanted.specs.has(id)) return [id];
     const known = this.expanded.get(id);
@@ -109,7 +112,7 @@ export function isInside(id: PathId, group: PathId): boolean {
   return id.startsWith(group === "/" ? "/" : `${group}/`);
 }
 
-/** `/a/b/c`: `/a/b`, `/a`, `/`. */
+/** For `/a/b/c`, returns `/a/b`, `/a` and `/`. */
 export function ancestorsOf(id: PathId): readonly PathId[] {
   const parts = id.split("/").slice(1, -1);
   return parts.map((_, index) => `/${parts.slice(0, parts.length - index).join("/")}`).concat("/");

@@ -1,4 +1,4 @@
-// What the core needs of others: time, randomness, a place for each instance, the scheduler's connection and the store.
+// The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
 import type { Clock, Random } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -15,22 +15,22 @@ export interface CorePorts {
   readonly secret: FindSecret;
   readonly principal?: string;
   /**
-   * Writes the entries, 1,000 at most and each key once: all together, or in their order. Resolves when all are kept; called again
-   * only then.
-   * If it rejects, the core is over: nothing leaves any more, and whoever is active next begins with what is kept.
+   * Writes up to 1,000 entries with distinct keys, either atomically or in order. Not called again until it has
+   * resolved.
+   * A rejection stops the core: it runs no more actions, and the next leader recovers from the store.
    */
   keep(entries: readonly Kept[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
-  /** Sends a call, if there is a connection; the core waits for no answer. */
+  /** Sends a scheduler call if connected. The core does not wait for a response. */
   send(action: SchedulerAction): void;
 }
 
-/** The services while they are active. */
+/** The services on the leader. */
 export interface RunningServices extends Services {
-  /** Resolves when what followed from it is kept. */
+  /** Resolves when the resulting state changes are persisted. */
   take(input: Input): Promise<void>;
-  /** No timer runs and nothing leaves after it; who still waits for a change is told by a rejection. */
+  /** Cancels the timer, stops running actions and rejects pending requests. */
   stop(): void;
 }
 
-/** @param entries all that is in the store, in any order */
+/** @param entries the entire store, in any order */
 export type StartServices = (ports: CorePorts, entries: Iterable<Kept>) => RunningServices;

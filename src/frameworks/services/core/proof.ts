@@ -1,5 +1,5 @@
-// Whether new instances may take the place of old ones. Without checks, one that ends right after its start looks for a moment as if it
-// worked: nothing that runs is given up for such a version.
+// Minimum healthy time for new instances. Without checks, an instance that crashes right after starting briefly looks
+// ready, and must not cause old instances to be killed.
 
 import { minOf } from "../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../model.ts";
@@ -8,7 +8,9 @@ import { isReady } from "./instances.ts";
 import { PROOF_MS } from "./limits.ts";
 import { hasHealthChecks, hasReadinessChecks } from "./spec.ts";
 
-/** Those that work. Of a version that nobody checks one has to run for a while, and stands for all. */
+/**
+ * Returns the ready instances. If the version has no checks, returns none until one of them has run for MIN_HEALTHY_MS.
+ */
 export function provenOf(core: Core, spec: RunSpec, current: readonly Instance[]): readonly Instance[] {
   const ready = current.filter((each) => isReady(core, each));
   if (ready.length === 0 || hasHealthChecks(spec) || hasReadinessChecks(spec)) return ready;

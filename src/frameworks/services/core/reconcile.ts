@@ -1,5 +1,5 @@
-// Asks what tasks really do: at each subscription, and from time to time. Answers come as updates; what nobody here knows and still
-// runs comes with them.
+// Task reconciliation, after each subscription and periodically. The master responds with status updates; implicit
+// reconciliation also reveals running tasks that the scheduler does not know.
 import { act, type Core } from "./core.ts";
 import { isAtRest } from "./instances.ts";
 import { RECONCILE_INTERVAL_MS, RECONCILE_TASKS_MAX } from "./limits.ts";
@@ -14,7 +14,7 @@ export function reconcileAll(core: Core): void {
   core.wakes.add(core.reconcileAt);
 }
 
-/** What the step wants to know. */
+/** Sends explicit reconciliation for the tasks collected during the core step. */
 export function ask(core: Core): void {
   const tasks = core.questions;
   if (tasks.length === 0) return;

@@ -1,4 +1,4 @@
-// Whether two pieces of JSON say the same. A field that is undefined is one that is not there.
+// Deep equality of JSON values. An undefined field equals a missing one.
 
 export function isSameValue(a: unknown, b: unknown): boolean {
   if (a === b) return true;

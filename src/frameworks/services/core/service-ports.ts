@@ -1,13 +1,13 @@
-// Service ports: the port under which load balancers publish an app, wherever its instances are. Who names none (0) is given the
-// lowest free one and keeps it from version to version.
+// Assigns service ports, on which load balancers expose an app. A port of 0 is replaced by the lowest free port, which
+// the app retains across versions.
 import type { AppDefinition } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { SERVICE_PORT_MAX, SERVICE_PORT_MIN } from "./limits.ts";
 
 export class ServicePorts {
-  /** How many definitions name a port: two may want the same by name. */
+  /** Reference counts, because two apps can request the same port explicitly. */
   private readonly users = new Map<number, number>();
-  /** No port below it is free. */
+  /** Lower bound of the free ports. */
   private lowest = SERVICE_PORT_MIN;
 
   use(spec: RunSpec): void {
@@ -25,7 +25,10 @@ export class ServicePorts {
     }
   }
 
-  /** The definition with a port wherever it has 0. @param old the version before it; its ports count as free */
+  /**
+   * Returns the run spec with every service port of 0 replaced.
+   * @param old the previous version, whose ports are reused
+   */
   fill(spec: RunSpec, old: RunSpec | undefined): RunSpec {
     if (spec.kind === "pod") return spec;
     const before = old === undefined ? [] : servicePortsOf(old);
@@ -39,7 +42,7 @@ export class ServicePorts {
     return { ...spec, definition: withPorts(spec.definition, given) };
   }
 
-  /** 0 where none is left. */
+  /** Returns 0 if the range is exhausted. */
   private next(taken: ReadonlySet<number>): number {
     while (this.users.has(this.lowest)) this.lowest++;
     let port = this.lowest;

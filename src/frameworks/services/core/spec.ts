@@ -1,4 +1,4 @@
-// What the core asks of an app or a pod, wherever the definition has it.
+// Accessors that hide the differences between app and pod definitions.
 
 import { maxOf } from "../../../kernel/lists.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
@@ -6,13 +6,13 @@ import type { RunSpec } from "../model.ts";
 import { KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
 import { isSameValue } from "./same-value.ts";
 
-/** A label that Marathon's other users ignore: one instance runs on every agent that has room for it and fits the constraints. */
+/** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
 export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
 
-/** A label: the app's service ports are opened by every ingress. */
+/** Label that makes every ingress listen on the app's service ports. */
 export const INGRESS_LABEL = "TEPUI_INGRESS";
 
-/** A label: a deployment that has not ended after so many seconds leads back to what ran before. */
+/** Label that rolls a deployment back if it has not finished after this many seconds. */
 export const ROLLBACK_LABEL = "TEPUI_ROLLBACK_AFTER_SECONDS";
 
 export interface Upgrade {
@@ -26,7 +26,7 @@ export interface Backoff {
   readonly msMax: number;
 }
 
-/** Milliseconds from when it was seen last. */
+/** An unreachable strategy, in milliseconds since the instance became unreachable. */
 export interface GivingUp {
   readonly inactiveAfterMs: number;
   readonly expungeAfterMs: number;
@@ -36,7 +36,9 @@ export function versionOf({ definition }: RunSpec): string {
   return definition.version;
 }
 
-/** The newest version that changed more than the number of instances: instances of the same one need no upgrade. */
+/**
+ * The newest version that changed more than the instance count. Instances with the same config version need no restart.
+ */
 export function configOf(spec: RunSpec): string {
   if (spec.kind === "app") return spec.definition.versionInfo.lastConfigChangeAt;
   return spec.lastConfigChangeAt ?? spec.definition.version;
@@ -52,7 +54,7 @@ export function withCount(spec: RunSpec, instances: number): RunSpec {
     : { ...spec, definition: { ...spec.definition, scaling: { kind: "fixed", instances } } };
 }
 
-/** Everything but versions and the number of instances. */
+/** Compares everything except versions and the instance count. */
 export function isSameConfig(a: RunSpec, b: RunSpec): boolean {
   return isSameValue(configured(a), configured(b));
 }
@@ -72,7 +74,7 @@ export function labelsOf({ definition }: RunSpec): Readonly<Record<string, strin
   return definition.labels ?? {};
 }
 
-/** Those of an app, in their order. */
+/** Returns an app's health checks, and none for a pod. */
 export function healthChecksOf(spec: RunSpec | undefined): readonly AppHealthCheck[] {
   return spec?.kind === "app" ? (spec.definition.healthChecks ?? []) : [];
 }
@@ -85,7 +87,7 @@ export function saysEveryAgent(labels: Readonly<Record<string, string>>): boolea
   return labels[EVERY_AGENT_LABEL]?.trim().toLowerCase() === "true";
 }
 
-/** Undefined without the label, or where it holds no number. */
+/** Undefined if the label is missing or not a positive number. */
 export function rollbackMsOf(spec: RunSpec): number | undefined {
   const seconds = Number.parseFloat(labelsOf(spec)[ROLLBACK_LABEL] ?? "");
   return seconds > 0 ? seconds * 1_000 : undefined;
@@ -117,7 +119,7 @@ export function backoffOf(spec: RunSpec): Backoff {
   return { ms: backoff * 1_000, factor: backoffFactor, msMax: maxLaunchDelay * 1_000 };
 }
 
-/** Undefined: an instance that cannot be reached is waited for without end. */
+/** Undefined if the strategy is disabled, so that unreachable instances are never replaced. */
 export function givingUpOf(spec: RunSpec): GivingUp | undefined {
   const strategy: UnreachableStrategy | undefined =
     spec.kind === "app"
@@ -137,7 +139,7 @@ export function isOldestFirst(spec: RunSpec): boolean {
   return selection === "OLDEST_FIRST";
 }
 
-/** Its data lies on its agents' disks: instances go back to where theirs is. */
+/** True if the run spec has persistent volumes, which pin each instance to an agent. */
 export function isResident(spec: RunSpec): boolean {
   if (spec.kind === "pod") return (spec.definition.volumes ?? []).some((each) => "persistent" in each);
   return (spec.definition.container?.volumes ?? []).some((each) => "persistent" in each);
@@ -153,7 +155,7 @@ export function hasHealthChecks(spec: RunSpec): boolean {
   return spec.definition.containers.some(({ healthCheck }) => healthCheck !== undefined);
 }
 
-/** Whether the container's own state is told by checks: of a pod some may have none. */
+/** In a pod, only some containers may have a health check. */
 export function isChecked(spec: RunSpec, container: string): boolean {
   if (spec.kind === "app") return healthChecksOf(spec).length > 0;
   return spec.definition.containers.some(
@@ -165,7 +167,7 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
   return spec.kind === "app" && (spec.definition.readinessChecks ?? []).length > 0;
 }
 
-/** Of the container that takes longest. */
+/** For a pod, the longest grace period of its containers. */
 export function graceSecondsOf(spec: RunSpec): number {
   if (spec.kind === "app") return spec.definition.taskKillGracePeriodSeconds ?? KILL_GRACE_SECONDS_DEFAULT;
   return maxOf(
@@ -174,7 +176,7 @@ export function graceSecondsOf(spec: RunSpec): number {
   );
 }
 
-/** Apps and groups that must run before it. */
+/** Apps and groups that must be deployed first. */
 export function dependenciesOf(spec: RunSpec): readonly PathId[] {
   return spec.kind === "app" ? (spec.definition.dependencies ?? []) : [];
 }

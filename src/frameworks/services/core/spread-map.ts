@@ -1,11 +1,11 @@
-// A map of many entries that readers may keep as it is at one moment: it lies in parts, and a change copies only the part that it is in.
-// The order of its entries is none in particular.
+// A copy-on-write map for many entries. It is sharded, so the first write after a snapshot copies only one shard.
+// Iteration order is unspecified.
 
 const PARTS = 256;
 
 export class SpreadMap<Value> {
   private parts: Map<string, Value>[] = Array.from({ length: PARTS }, () => new Map());
-  /** Parts that no reader has. */
+  /** 1 for each shard that is in no snapshot. */
   private readonly own = new Uint8Array(PARTS).fill(1);
   private isSeen = false;
   private count = 0;
@@ -33,7 +33,7 @@ export class SpreadMap<Value> {
     if (this.has(key) && this.mine(partOf(key)).delete(key)) this.count--;
   }
 
-  /** As it is now and stays. */
+  /** Returns a view that later writes do not affect. */
   seen(): ReadonlyMap<string, Value> {
     this.isSeen = true;
     this.own.fill(0);
@@ -90,7 +90,7 @@ class SeenMap<Value> implements ReadonlyMap<string, Value> {
   }
 }
 
-/** The ends of ids differ most. */
+/** Hashes only the end of the key, where instance ids differ most. */
 function partOf(key: string): number {
   let hash = 0;
   for (let at = Math.max(0, key.length - 8); at < key.length; at++)

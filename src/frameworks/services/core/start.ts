@@ -1,5 +1,5 @@
-// Brings the core to life: takes inputs and requests, has the keeper write what followed from them, and lets actions out after that.
-// While something is being written the next steps are made already; what they leave is written together.
+// Drives the core: feeds it inputs and requests, persists the resulting entries, and then runs the actions. Core steps
+// continue during a write, and their entries are batched into the next write.
 
 import type { Timer } from "../../../kernel/ports.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
@@ -21,13 +21,13 @@ import { settle, take } from "./step.ts";
 export const startServices: StartServices = (ports, entries) => new CoreServices(ports, entries);
 
 interface Part extends Left {
-  /** The last one of its step. */
+  /** True for the last part of a core step. */
   readonly isEnd: boolean;
 }
 
-/** Resolves or rejects who waits for a step to be kept. */
+/** A promise that settles when a core step is persisted. */
 interface Waiter {
-  /** Its number. */
+  /** Sequence number of the core step. */
   readonly step: number;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
@@ -38,18 +38,18 @@ class CoreServices implements RunningServices {
   private readonly core: Core;
   private readonly listeners = new Set<(event: MarathonEvent) => void>();
   private inputs: Input[] = [];
-  /** Of steps, not kept yet, in their order. */
+  /** Output that is not persisted yet, oldest first. */
   private parts: Part[] = [];
-  /** How many there were, and how many of them are kept. */
+  /** Number of core steps executed, and number persisted. */
   private stepsMade = 0;
   private stepsKept = 0;
   private waiters: Waiter[] = [];
-  /** During `onBehalfOf`. */
+  /** Set during `onBehalfOf`. */
   private requested: UserRequest | undefined;
-  /** Carried out, and not written yet. */
+  /** Requests that were applied but are not persisted yet. */
   private readonly requests: UserRequest[] = [];
   private isWriting = false;
-  /** Why nothing is taken any more. */
+  /** Set once the core has stopped. */
   private over: Error | undefined;
   private timer: Timer | undefined;
   private wakeAt = Number.POSITIVE_INFINITY;
@@ -85,8 +85,7 @@ class CoreServices implements RunningServices {
     );
     if (!changed.ok) return changed;
     if (changed.value !== undefined) return ok(changed.value);
-    if (refused === undefined || refused.ok)
-      throw new Error("a change that was taken gives what has changed");
+    if (refused === undefined || refused.ok) throw new Error("an accepted change returned no result");
     return refused;
   }
 
@@ -124,7 +123,7 @@ class CoreServices implements RunningServices {
     return () => void this.listeners.delete(listener);
   }
 
-  /** Those that come in one turn of the event loop are one step. */
+  /** Inputs that arrive in the same event-loop tick are handled in one core step. */
   take(input: Input): Promise<void> {
     if (this.over !== undefined) return Promise.reject(this.over);
     this.inputs.push(input);
@@ -133,7 +132,7 @@ class CoreServices implements RunningServices {
   }
 
   stop(): void {
-    this.end(new Error("the services are not active any more"));
+    this.end(new Error("this services process is no longer the leader"));
   }
 
   private takeAll(): void {
@@ -143,13 +142,13 @@ class CoreServices implements RunningServices {
     this.finish(() => take(this.core, inputs));
   }
 
-  /** What came before is taken before. */
+  /** Handles queued inputs first, to preserve order. */
   private async request<Answer>(decide: () => Answer): Promise<Answer> {
     if (this.over !== undefined) throw this.over;
     this.takeAll();
     const answer = this.finish(() => {
       const decided = decide();
-      // A refused request leaves nothing to write.
+      // A rejected request writes nothing.
       if (this.requested !== undefined && this.core.entries.length > 0) this.requests.push(this.requested);
       settle(this.core);
       return decided;
@@ -175,7 +174,7 @@ class CoreServices implements RunningServices {
 
   private kept(step: number): Promise<void> {
     const kept = new Promise<void>((resolve, reject) => this.waiters.push({ step, resolve, reject }));
-    // Who does not look at it shall not end the process.
+    // Avoids an unhandled rejection if the promise is ignored.
     kept.catch(() => undefined);
     return kept;
   }
@@ -183,13 +182,13 @@ class CoreServices implements RunningServices {
   private async write(): Promise<void> {
     if (this.isWriting) return;
     this.isWriting = true;
-    // What else comes in this turn is written with it.
+    // Batches the other steps of this tick into the same write.
     await Promise.resolve();
     while (this.over === undefined && this.parts.length > 0) await this.writeSome();
     this.isWriting = false;
   }
 
-  /** As many parts as the store takes at once: what they lead to need not wait for the others. */
+  /** Writes as many parts as fit in one transaction, so that their actions do not wait for later parts. */
   private async writeSome(): Promise<void> {
     let [count, size] = [0, 0];
     for (const { entries } of this.parts) {
@@ -237,7 +236,7 @@ class CoreServices implements RunningServices {
   }
 }
 
-/** In their order, each batch with one entry for each key: the newest. */
+/** Splits entries into ordered batches. Within a batch, the newest entry for a key wins. */
 function* batchesOf(entries: readonly Kept[]): Iterable<readonly Kept[]> {
   let batch = new Map<string, Kept>();
   for (const entry of entries) {

@@ -1,5 +1,5 @@
-// What agents and masters say of tasks. An update says how things are and may come twice, late, or of a task that was given up; a
-// task that runs and that nobody here knows is ended.
+// Applies task status updates. An update can be duplicated, late, or about an expunged task. Unknown running tasks are
+// killed.
 
 import type { NetworkInfo, TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -12,7 +12,7 @@ import { endInstance, hasVolumes, isAtRest, putInstance, removeInstance, rest } 
 import { noteDrain } from "./leaving.ts";
 import { findTask, instanceIdOf } from "./tasks.ts";
 
-/** Ends by themselves: the next start waits. */
+/** Terminal states that trigger the launch backoff. */
 const COUNTED: ReadonlySet<string> = new Set([
   "TASK_FAILED",
   "TASK_FINISHED",
@@ -38,7 +38,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   TASK_FINISHED: "Finished",
 };
 
-/** Of several containers the first of these that one is in says how the instance is. */
+/** In order of precedence: an instance has the first condition that any of its tasks has. */
 const WHILE_ALIVE: readonly Condition[] = [
   "Killing",
   "Unreachable",
@@ -69,7 +69,7 @@ export function takeStatus(core: Core, status: TaskStatus): void {
   }
 }
 
-/** One of ours that was given up, or whose launch was. Others that the framework may have are left alone. */
+/** Kills a task whose instance was expunged or requeued. Tasks whose ids are not instance task ids are ignored. */
 function endStray(core: Core, { task_id, state, agent_id }: TaskStatus): void {
   const isGone =
     isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN" || state === "TASK_KILLING";
@@ -78,7 +78,7 @@ function endStray(core: Core, { task_id, state, agent_id }: TaskStatus): void {
   act(core, { kind: "kill", taskId: task_id.value, ...agent });
 }
 
-/** Answers to a question may be older than the newest update. */
+/** A reconciliation response can be older than the latest update. */
 function isOutdated({ state }: InstanceTask, status: TaskStatus): boolean {
   return EARLY.has(status.state) && !EARLY.has(state) && state !== "TASK_UNREACHABLE";
 }
@@ -95,7 +95,7 @@ function update(
   const next = updated(core, known, status);
   tellStatus(core, instance, next, status);
   if (next.health?.isHealthy !== task.health?.isHealthy) tellHealth(core, instance, next.health);
-  // What it was told meanwhile has not arrived.
+  // A kill sent while the task was unreachable was not delivered.
   if (task.state === "TASK_UNREACHABLE") core.askedAt.delete(instance.id);
   const tasks = { ...instance.tasks, [container]: next };
   settle(core, { ...instance, tasks }, status);
@@ -126,9 +126,9 @@ function settle(core: Core, instance: Instance, status: TaskStatus): void {
   const since = condition === instance.condition ? instance.since : sinceOf(core, status);
   if (condition === "Unreachable" && instance.condition === "UnreachableInactive") return;
   const next = { ...instance, condition, since };
-  // Somebody else has told it already.
+  // The task is already being killed, so no kill is due yet.
   if (alive === "Killing" && !core.askedAt.has(instance.id)) core.askedAt.set(instance.id, core.nowMs);
-  // It is to end, and nobody can tell it, or could.
+  // The instance should be killed, but the kill was or is undeliverable.
   const isMissed =
     condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
   if (isMissed) endInstance(core, next, instance.goal);
@@ -136,13 +136,13 @@ function settle(core: Core, instance: Instance, status: TaskStatus): void {
   else putInstance(core, next);
 }
 
-/** When the master lost sight of it, where it says so. */
+/** Uses the update's `unreachable_time` if it has one. */
 function sinceOf(core: Core, { unreachable_time }: TaskStatus): number {
   if (unreachable_time === undefined) return core.nowMs;
   return Math.min(core.nowMs, Number(unreachable_time.nanoseconds / 1_000_000n));
 }
 
-/** Its agent is being emptied: another takes its place while it may still end in peace. */
+/** True if a draining agent is killing the task. The replacement then starts during the grace period. */
 function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
   const isAsked = state === "TASK_KILLING" && reason === "REASON_AGENT_DRAINING";
   return isAsked && instance.goal === "Running" && !hasVolumes(instance);
@@ -159,7 +159,7 @@ function ended(core: Core, instance: Instance, condition: Condition, status: Tas
       { id, ...(state && { state }), ...(message && { message }), hostPorts: [], ipAddresses },
     ]),
   );
-  // Its first launch may never have arrived: then there are no volumes to go back to.
+  // The first launch may have been lost, in which case the volumes were never created.
   const isWithoutVolumes = instance.condition === "Provisioned" && instance.incarnation === 1;
   if (isWithoutVolumes && hasVolumes(instance)) removeInstance(core, instance, condition);
   else rest(core, { ...instance, tasks }, condition);
@@ -170,7 +170,7 @@ function noteFailure(core: Core, instance: Instance, condition: Condition, statu
   const wasAsked = instance.condition === "Killing";
   const isUnhealthy = state === "TASK_KILLED" && healthy === false;
   const isOrderly = condition === "Finished" || condition === "Killed";
-  // An agent that kills an unhealthy task sends TASK_KILLING first, as for a kill that was asked for.
+  // An agent that kills an unhealthy task sends TASK_KILLING first, just as for a requested kill.
   if (isOrderly && !isUnhealthy && (wasAsked || state !== "TASK_FINISHED")) return;
   const taskId = task_id.value;
   // The agent reported the result of the health check in the previous status.

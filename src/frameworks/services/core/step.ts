@@ -1,5 +1,4 @@
-// One step of the core: an input changes the state, what has to follow from it follows, and what must be kept and done is left in
-// `entries` and `actions`.
+// One core step: applies inputs to the state, converges, and leaves its output in `entries` and `actions`.
 import { assertNever } from "../../../kernel/assert.ts";
 import { cancelDeployment } from "./change.ts";
 import { type Core, keep, snapshotOf } from "./core.ts";
@@ -15,7 +14,10 @@ import { instanceIdOf } from "./tasks.ts";
 import { tendAll } from "./tend.ts";
 import { whyUnfinished } from "./why.ts";
 
-/** Several inputs that came at once. What a task says of itself counts, however soon it says something else. */
+/**
+ * Handles a batch of inputs. Converges between two updates of the same instance, so that a short-lived state still
+ * takes effect.
+ */
 export function take(core: Core, inputs: readonly Input[]): void {
   const heard = new Set<string | undefined>();
   for (const input of inputs) {
@@ -32,7 +34,7 @@ export function take(core: Core, inputs: readonly Input[]): void {
   settle(core);
 }
 
-/** After each change, whoever made it. */
+/** Runs after every input batch and user request. */
 export function settle(core: Core): void {
   tendAll(core);
   ask(core);
@@ -51,7 +53,7 @@ function takeOne(core: Core, input: Input): void {
       break;
     case "offers":
       noteStaying(core, input.offers);
-      // What was wanted before they came may change what they are for.
+      // Converge first, because earlier inputs may have changed the launch queue.
       tendAll(core);
       takeOffers(core, input.offers);
       break;
@@ -85,7 +87,7 @@ function onSubscribed(core: Core, frameworkId: string): void {
     keep(core, { kind: "framework", value: frameworkId });
   }
   recallLeaving(core);
-  // Whoever is to end is told again.
+  // Makes pending kills be sent again.
   core.askedAt.clear();
   for (const specId of core.book.instancesOf.keys()) core.untended.add(specId);
   forgetDemand(core);
@@ -102,7 +104,7 @@ function onTime(core: Core): void {
       if (spec !== undefined) wantOffers(core, spec);
     } else if ((rollbackAt(deployment) ?? Number.POSITIVE_INFINITY) <= core.nowMs) {
       const reasons = whyUnfinished(snapshotOf(core), deployment);
-      const reason = `It did not end in time, and what ran before is wanted again. ${reasons.join(". ")}`;
+      const reason = `The deployment timed out and is being rolled back. ${reasons.join(". ")}`;
       cancelDeployment(core, due, false, reason);
     }
   }

@@ -1,8 +1,8 @@
-// Finds what a task's id names.
+// Resolves a task id to its instance and container.
 import type { Instance, InstanceTask } from "../model.ts";
 import type { Core } from "./core.ts";
 
-/** `web.instance-UUID.container.3`: what stands before the last two points. */
+/** Strips the last two components from a task id such as `web.instance-UUID.container.3`. */
 export function instanceIdOf(taskId: string): string | undefined {
   const end = taskId.lastIndexOf(".", taskId.lastIndexOf(".") - 1);
   const id = taskId.slice(0, Math.max(0, end));

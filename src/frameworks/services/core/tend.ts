@@ -1,6 +1,5 @@
-// Makes the instances of one app or pod what they shall be: as many as it wants, and during an upgrade of the new version, one after
-// the other, so that enough of them work and not too many run. It looks at what there is now and remembers nothing, so it goes on
-// in the same way after any break.
+// Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
+// the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { endOldDelay } from "./backoff.ts";
@@ -16,7 +15,7 @@ import { configOf, countOf, isOnEveryAgent, isResident, upgradeOf, versionOf } f
 import { watch } from "./watch.ts";
 
 export function tendAll(core: Core): void {
-  // What changes on the way is added again, and its turn comes again.
+  // Run specs that become dirty during the loop are visited again.
   for (const specId of core.untended) {
     core.untended.delete(specId);
     tend(core, specId);
@@ -72,12 +71,12 @@ function scale(core: Core, spec: RunSpec): void {
     add(core, spec, parts.stopped, count - staying.length);
     return;
   }
-  // Fewer than all work only where there may not be one more.
+  // Drops below the full count only if no surge is allowed.
   const { healthyMin, max } = boundsOf(spec, count);
   exchange(core, spec, parts, staying, leaving, { healthyMin: max > count ? count : healthyMin, max });
 }
 
-/** Its agent will be taken out, and nothing of it is bound to stay there. */
+/** True if the instance's agent is leaving and no volume pins the instance to it. */
 function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
   return !isResident(spec) && isLeaving(core, instance);
 }
@@ -89,7 +88,7 @@ function replace(core: Core, spec: RunSpec): void {
   exchange(core, spec, parts, current, old, boundsOf(spec, countOf(spec)));
 }
 
-/** New ones take the place of old ones, as many at a time as the bounds allow. */
+/** Replaces old instances with new ones, as many at a time as the bounds allow. */
 function exchange(
   core: Core,
   spec: RunSpec,
@@ -108,16 +107,19 @@ function exchange(
 }
 
 interface Bounds {
-  /** So many must work. */
+  /** Minimum number of ready instances. */
   readonly healthyMin: number;
-  /** So many may run. */
+  /** Maximum number of instances. */
   readonly max: number;
 }
 
-/** How many must work, and how many may run at most, Marathon's way: where both are the same, one step is made possible. */
+/**
+ * Computes the bounds of a rolling update as Marathon does. If they are equal, one is relaxed so that the update can
+ * progress.
+ */
 function boundsOf(spec: RunSpec, count: number): Bounds {
   const { minimumHealthCapacity, maximumOverCapacity } = upgradeOf(spec);
-  // Products such as 10 × 1.1 are a little off in binary.
+  // The epsilon absorbs floating-point error in products such as 10 × 1.1.
   const healthyMin = Math.ceil(count * minimumHealthCapacity - 1e-6);
   const max = isResident(spec) ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
   if (healthyMin < max) return { healthyMin, max };
@@ -126,8 +128,8 @@ function boundsOf(spec: RunSpec, count: number): Bounds {
 
 /**
  * @param old in kill order
- * @param spare how many that work may end now
- * @returns how many have gone at once, because they had no task
+ * @param spare how many ready instances may be killed now
+ * @returns how many were removed immediately because they had no task
  */
 function endOld(core: Core, spec: RunSpec, old: readonly Instance[], spare: number): number {
   let left = spare;
@@ -152,7 +154,7 @@ function endSurplus(core: Core, spec: RunSpec, live: readonly Instance[], surplu
   for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) retireInstance(core, instance);
 }
 
-/** Those that wait with their volumes come first. */
+/** Restarts stopped instances on their volumes before it creates new ones. */
 function add(core: Core, spec: RunSpec, stopped: readonly Instance[], count: number): void {
   for (const instance of stopped.slice(0, Math.max(0, count))) {
     endInstance(core, instance, "Running", versionOf(spec));
@@ -164,7 +166,10 @@ function add(core: Core, spec: RunSpec, stopped: readonly Instance[], count: num
   for (let made = stopped.length + stopping.length; made < count; made++) createInstance(core, spec);
 }
 
-/** Where one runs on every agent, offers make them: here too many end, and old ones when a new one beside them works. */
+/**
+ * For a run spec that runs on every agent, offers create the instances. This only kills duplicates and outdated
+ * instances.
+ */
 function tendEverywhere(core: Core, spec: RunSpec, isReplacing: boolean): void {
   const { live, stopped } = partsOf(core, spec);
   const occupied = new Set(live.map(({ place }) => place?.agentId));
@@ -185,8 +190,9 @@ function tendEverywhere(core: Core, spec: RunSpec, isReplacing: boolean): void {
 }
 
 /**
- * For one batch of offers to a service that runs on every agent: whether an instance may start on an agent. A call looks at that
- * agent's instances only; the whole service is counted once, and only if an update or a volume requires it.
+ * For a run spec that runs on every agent, returns a predicate for one batch of offers: may an instance start on this
+ * agent? Each call scans only that agent's instances. All instances are counted at most once, and only if an update or
+ * a volume requires it.
  */
 export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boolean {
   const { id } = spec.definition;
@@ -217,11 +223,11 @@ function surgeOf(core: Core, spec: RunSpec): number {
 }
 
 interface Parts {
-  /** They count as instances, whether they run already or not. */
+  /** Instances with the goal Running, launched or not. */
   readonly live: readonly Instance[];
-  /** They wait with their volumes until they are wanted again. */
+  /** Stopped instances that retain their volumes. */
   readonly stopped: readonly Instance[];
-  /** They still run, but not for long. */
+  /** Instances that are being killed and will not be relaunched. */
   readonly ending: readonly Instance[];
 }
 
@@ -248,12 +254,12 @@ function isAsAimed(core: Core, specId: PathId, { spec, isReplacing }: Aim): bool
   if (ending.length > 0 || live.length < count) return false;
   if (isReplacing && !live.every((each) => isCurrent(core, spec, each))) return false;
   if (isOnEveryAgent(spec)) return live.every((each) => isReady(core, each));
-  // Where agents will be taken out, others may wait for a place until then: nobody waits for those.
+  // Replacements for instances on leaving agents may stay queued for a long time, and must not block the deployment.
   const leaving = live.filter((each) => mustMove(core, spec, each)).length;
   return live.length <= count + leaving && live.filter((each) => isReady(core, each)).length >= count;
 }
 
-/** Only its volumes remain. An unreachable agent must not block the deletion of a service. */
+/** True if only the instance's volumes remain. An unreachable agent must not block the deletion of a run spec. */
 function isRetained(instance: Instance): boolean {
   const isUnreachable = Object.values(instance.tasks).some(({ state }) => state === "TASK_UNREACHABLE");
   return instance.goal === "Stopped" && (isAtRest(instance) || isUnreachable);

@@ -1,11 +1,11 @@
-// Versions of apps and pods: what is new in each, and how long it is remembered.
+// Assigns versions to run specs and maintains their version history.
 import type { PathId } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { type Core, instancesOf, keep } from "./core.ts";
 import { DELETED_SPECS_MAX, VERSIONS_MAX } from "./limits.ts";
 import { configOf, isSameConfig, versionOf } from "./spec.ts";
 
-/** @param isRestarted all instances start anew, whatever is in it */
+/** @param isRestarted treat it as a configuration change even if the definition is unchanged */
 export function versioned(
   spec: RunSpec,
   old: RunSpec | undefined,
@@ -24,14 +24,17 @@ export function keepVersion(core: Core, id: PathId, spec: RunSpec): void {
   const version = versionOf(spec);
   const known = core.book.versions.get(id)?.get(version);
   if (known === spec && known.deletedAt === undefined) return;
-  // What was deleted may be wanted again, as it was.
+  // A rollback can restore a deleted version.
   const { deletedAt: _, ...value } = known ?? spec;
   core.book.putVersion(id, version, value);
   keep(core, { kind: "spec", id, version, value });
   if ((core.book.versions.get(id)?.size ?? 0) > VERSIONS_MAX) forgetOldest(core, id);
 }
 
-/** So that it is known later what there was at any time. @param deletedAt the version of the whole without it */
+/**
+ * Records the deletion in the version history, so that past group versions can be reconstructed.
+ * @param deletedAt the first root group version without the run spec
+ */
 export function keepDeletion(core: Core, id: PathId, deletedAt: string): void {
   const spec = core.book.specs.get(id);
   if (spec === undefined) return;
@@ -41,7 +44,7 @@ export function keepDeletion(core: Core, id: PathId, deletedAt: string): void {
   keep(core, { kind: "spec", id, version, value });
 }
 
-/** Of what was deleted longest ago, as far as nothing of it runs any more. */
+/** Drops the history of the oldest deleted run specs that have no instances left. */
 export function forgetDeleted(core: Core): void {
   const { versions, specs, instancesOf: members } = core.book;
   let surplus = versions.size - specs.size - DELETED_SPECS_MAX;

@@ -1,5 +1,5 @@
-// In which roles instances wait for offers, and of which apps and pods they are: one that gets another role may wait in both. Kept
-// up to date with each instance, for it is looked at after every step.
+// Counts queued instances by role and run spec. A run spec whose role changes can be queued in both roles. The counts
+// are maintained incrementally because every core step reads them.
 import type { PathId } from "../definitions/types.ts";
 
 export class WaitingRoles {
@@ -12,7 +12,10 @@ export class WaitingRoles {
     else if (ofRole.delete(specId) && ofRole.size === 0) this.#counts.delete(role);
   }
 
-  /** @param mayStart whether instances of an app or a pod may start now */
+  /**
+   * Yields the roles that have a launchable instance.
+   * @param mayStart false for a run spec that is in backoff
+   */
   *open(mayStart: (specId: PathId) => boolean): Iterable<string> {
     for (const [role, specIds] of this.#counts) {
       for (const specId of specIds.keys()) {

@@ -1,11 +1,11 @@
-// Moments at which something is due: of an app or a pod, of a deployment, or of the core as a whole. Waking up once too often is
-// harmless, so what has become void is left where it is.
+// A priority queue of wake-up times for run specs, deployments and the core itself. A spurious wake-up is harmless, so
+// obsolete entries are not removed.
 import { heapPop, heapPush } from "../../../kernel/heap.ts";
 
 export interface Wake {
-  /** Wall time, milliseconds. */
+  /** Wall time in milliseconds. */
   readonly atMs: number;
-  /** Of an app, a pod or a deployment; absent: of the core. */
+  /** Id of a run spec or deployment. Absent for the core itself. */
   readonly of?: string;
 }
 
@@ -13,7 +13,7 @@ const isBefore = (a: Wake, b: Wake): boolean => a.atMs < b.atMs;
 
 export class Wakes {
   private readonly heap: Wake[] = [];
-  /** The earliest of each that is in the heap: nothing is added that would come after it. */
+  /** The earliest queued time per id. Later times for that id are not added. */
   private readonly earliest = new Map<string | undefined, number>();
 
   add(atMs: number, of?: string): void {
@@ -22,12 +22,12 @@ export class Wakes {
     heapPush(this.heap, of === undefined ? { atMs } : { atMs, of }, isBefore);
   }
 
-  /** Undefined: nothing is due ever. */
+  /** Undefined if the queue is empty. */
   next(): number | undefined {
     return this.heap[0]?.atMs;
   }
 
-  /** What is due by now, each once. */
+  /** Removes and returns the ids that are due. */
   take(nowMs: number): ReadonlySet<string | undefined> {
     const due = new Set<string | undefined>();
     while ((this.heap[0]?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs) {

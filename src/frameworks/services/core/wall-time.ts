@@ -1,5 +1,6 @@
-// Moments as Marathon writes them: `2026-12-21T03:36:45.088Z`. The core may not ask what time it is, but it must be able to say it.
-// Days become dates by Howard Hinnant's "chrono-Compatible Low-Level Date Algorithms": years begin in March, so leap days come last.
+// Formats and parses Marathon's timestamps (`2026-12-21T03:36:45.088Z`) without `Date`, which the deterministic core
+// may not use. Follows Howard Hinnant's "chrono-Compatible Low-Level Date Algorithms": years start in March, so leap
+// days come last.
 
 const DAY_MS = 86_400_000;
 /** 400 years. */
@@ -7,7 +8,7 @@ const ERA_DAYS = 146_097;
 /** From 0000-03-01 to 1970-01-01. */
 const EPOCH_DAYS = 719_468;
 
-/** @param ms since the Unix epoch, in UTC */
+/** @param ms milliseconds since the Unix epoch */
 export function writeTime(ms: number): string {
   const whole = Math.floor(ms);
   const days = Math.floor(whole / DAY_MS);
@@ -19,7 +20,7 @@ export function writeTime(ms: number): string {
   return `${date}T${digits(hours, 2)}:${digits(minutes, 2)}:${digits(seconds, 2)}.${digits(millis, 3)}Z`;
 }
 
-/** The reverse, for what `writeTime` wrote; 0 for anything else. */
+/** The inverse of `formatTimestamp`. Returns 0 for any other format. */
 export function readTime(text: string): number {
   const match = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)\.(\d{3})Z$/.exec(text);
   if (match === null) return 0;

@@ -1,5 +1,5 @@
-// What time does to an instance: it is asked for when nothing was heard of its launch, told again to end, given up when its agent
-// stays away, and may leave volumes behind that it cannot get back to.
+// Per-instance timeouts: reconciles unconfirmed launches, retries kills, applies the unreachable strategy, and replaces
+// resident instances that cannot return to their volumes.
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -12,7 +12,7 @@ import { givingUpOf } from "./spec.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** @returns when to look again */
+/** @returns the time of the instance's next timeout */
 export function watch(core: Core, instance: Instance): number {
   switch (instance.condition) {
     case "Provisioned":
@@ -29,7 +29,7 @@ export function watch(core: Core, instance: Instance): number {
   }
 }
 
-/** The launch was kept, but may have got lost on its way: then the master says that there is no such task. */
+/** The launch was persisted, but the call may have been lost. The master then reports the task as unknown. */
 function askAgain(core: Core, instance: Instance): number {
   const askedAt = core.askedAt.get(instance.id) ?? instance.since;
   const at = askedAt + LAUNCH_SILENCE_MS_MAX;
@@ -39,7 +39,7 @@ function askAgain(core: Core, instance: Instance): number {
   return core.nowMs + LAUNCH_SILENCE_MS_MAX;
 }
 
-/** Tasks that may run. */
+/** Returns the instance's non-terminal tasks. */
 export function openTasks(instance: Instance): readonly AskedTask[] {
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
   return Object.values(instance.tasks).flatMap(({ id, state = "" }) =>
@@ -72,7 +72,7 @@ function giveUp(core: Core, instance: Instance): number {
   return lostAt + expungeAfterMs;
 }
 
-/** With RELAUNCH_AFTER_TIMEOUT it begins anew elsewhere when its place does not take it back in time. */
+/** With RELAUNCH_AFTER_TIMEOUT, replaces an instance that could not be relaunched on its volumes in time. */
 function leaveVolumes(core: Core, instance: Instance): number {
   const { place, goal, since } = instance;
   const spec = specOf(core, instance);

@@ -1,5 +1,5 @@
-// The diagnosis of each service that a deployment waits for. The scheduler cannot see the cluster's state, so its placement causes
-// are the reasons for which it declined offers.
+// Diagnoses each run spec that a deployment waits for. The scheduler cannot see the cluster's state, so the placement
+// causes are its own reasons for declining offers.
 import type { Cause } from "../../diagnosis/model.ts";
 import { diagnoseService } from "../../diagnosis/service.ts";
 import { causeLine, describe } from "../../diagnosis/text.ts";

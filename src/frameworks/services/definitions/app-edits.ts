@@ -1,4 +1,4 @@
-// What requests about apps do.
+// Turns create and update requests for apps into edits of the desired state.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { isSameValue } from "../core/same-value.ts";
 import type { Wanted } from "../model.ts";
@@ -18,9 +18,9 @@ import { type Draft, draftOf, finished, putSpec, sharedIdRefusal } from "./tree.
 import type { App, AppDefinition, PathId } from "./types.ts";
 
 export interface ChangeAppOptions {
-  /** Fields that are left out stay as they are; otherwise they get their defaults. */
+  /** If true, omitted fields retain their values. Otherwise they get their defaults. */
   readonly partial: boolean;
-  /** PUT makes what there is not, PATCH does not. */
+  /** Whether to create a missing app: true for PUT, false for PATCH. */
   readonly create: boolean;
   readonly force: boolean;
 }
@@ -66,7 +66,7 @@ function withApps(
 
 interface Update {
   readonly id: PathId;
-  /** With others, in one request. */
+  /** True if the request contains a list of apps. */
   readonly isListed: boolean;
   readonly json: Readonly<Record<string, unknown>>;
   readonly part: Partial<App>;
@@ -81,7 +81,7 @@ export function changeApp(
   settings: DefinitionSettings,
 ): Result<Edit, Refusal> {
   const unknown: Unknown[] = [];
-  // Marathon takes an empty list for an update that changes nothing.
+  // Marathon treats an empty array as an empty update.
   const part = readWhole(partOfApp, Array.isArray(body) && body.length === 0 ? {} : body, unknown);
   if (!part.ok) return part;
   const id = absolutePath(path);
@@ -158,7 +158,7 @@ function updatedApp(
     const app = whole.ok ? completeApp(whole.value, context) : whole;
     return app.ok && isMissing ? unknownApp : app;
   }
-  // An app from a GET response has a version too, but does not ask for a rollback.
+  // An app copied from a GET response also has a version, but is not a rollback request.
   if (part.version !== undefined && part.versionInfo === undefined) return olderApp(id, part, past);
   const conflict = conflictOf(part);
   if (conflict !== undefined) return err(refusal(500, conflict));
@@ -168,7 +168,7 @@ function updatedApp(
   return completeApp(merged, { ...context, isUpdate: true });
 }
 
-/** `version` in a partial update leads back to that one. */
+/** A `version` in a partial update rolls the app back to that version. */
 function olderApp(id: PathId, part: Partial<App>, past: Past): Result<AppDefinition, Refusal> {
   const { id: _, version = "", ...others } = part;
   const isMixed = Object.keys(others).length > 0;

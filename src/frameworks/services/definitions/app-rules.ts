@@ -1,4 +1,4 @@
-// The rules between the fields of an app, in Marathon's order: what fails an earlier group of them is not asked the later ones.
+// Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 import {
   acceptedRoleFaults,
   constraintFault,
@@ -35,7 +35,7 @@ import type {
 } from "./types.ts";
 import { volumeFaults } from "./volume-rules.ts";
 
-/** Of older fields, as they were brought. */
+/** Validates deprecated fields, before they are migrated. */
 export function* legacyFaults(app: App): Faults {
   const { container, ipAddress, networks, uris } = app;
   const docker = container?.docker;
@@ -82,7 +82,7 @@ function* legacyPortFaults({ ipAddress, portDefinitions, ports }: App): Faults {
   );
 }
 
-/** Of an app in today's fields, before the rest of its defaults is filled in. */
+/** Validates an app after its deprecated fields are migrated and before the remaining defaults are applied. */
 export function* appFaults(app: App, roles: Roles, settings: DefinitionSettings): Faults {
   const { cpus = 1, fetch, mem = 128, networks, role = roles.default, secrets = {} } = app;
   const hasSecrets = Object.keys(secrets).length > 0;
@@ -208,7 +208,7 @@ function* portsBesideNetworks(app: App): Faults {
   );
 }
 
-/** How many ports an app has that checks can count. */
+/** Number of ports that a check's `portIndex` can refer to. */
 function portsOf({ container, portDefinitions }: App): number {
   return (container?.portMappings ?? portDefinitions ?? []).length;
 }
@@ -320,7 +320,7 @@ function* appConstraintFaults(constraint: AppConstraint): Faults {
   }
 }
 
-/** Of an app with all its defaults. */
+/** Validates an app after all defaults are applied. */
 export function* finishedFaults(app: App, isResident: boolean, roles: Roles): Faults {
   const { check, container, role = roles.default, unreachableStrategy } = app;
   const port = check?.http ?? check?.tcp;
@@ -344,7 +344,7 @@ export function* finishedFaults(app: App, isResident: boolean, roles: Roles): Fa
   yield* unreachableFaults("/unreachableStrategy", unreachableStrategy);
 }
 
-/** What no health check or check can be: Marathon fails on it. */
+/** Returns the error message for a malformed check or health check. Marathon responds to these with HTTP 500. */
 export function impossibleCheck({ check, healthChecks = [] }: App): string | undefined {
   const kinds = [check?.http, check?.tcp, check?.exec].filter((kind) => kind !== undefined).length;
   const problem = healthChecks.map(impossibleHealthCheck).find((each) => each !== undefined);
@@ -365,7 +365,7 @@ function impossibleHealthCheck(check: AppHealthCheck): string | undefined {
   return protocol === "COMMAND" ? undefined : `illegal protocol ${protocol} specified with command`;
 }
 
-/** Marathon answers with its own form of the check. */
+/** Formats the check like Scala's `toString`, as Marathon's error message does. */
 function inWordsOfScala(check: AppHealthCheck): string {
   const some = (value: unknown) => (value === undefined ? "None" : `Some(${value})`);
   const parts = [

@@ -1,4 +1,4 @@
-// The type of apps.
+// The schema of apps.
 import {
   dictionary,
   type Fields,
@@ -297,7 +297,7 @@ const fields: Fields<App> = {
 };
 
 export const wholeApp = object<App>(fields);
-/** As it is kept: nothing is left out that has a default. */
+/** A stored app, in which all defaults are filled in. */
 export const keptApp: Reader<AppDefinition> = object<AppDefinition>(fields);
-/** What a partial update brings: only what is in it. */
+/** A partial update: no field is required and no defaults are applied. */
 export const partOfApp: Reader<Partial<App>> = object<Partial<App>>(fields, { partial: true });

@@ -1,4 +1,4 @@
-// An app as it is kept and shown: from the fields that people bring, by Marathon's rules, with all its defaults.
+// Normalizes an app from a request into its stored form: validates it by Marathon's rules and fills in all defaults.
 import { err, type Result } from "../../../kernel/result.ts";
 import { isSameValue } from "../core/same-value.ts";
 import { appFaults, finishedFaults, impossibleCheck, legacyFaults } from "./app-rules.ts";
@@ -29,12 +29,12 @@ import { diskType } from "./volume-rules.ts";
 export interface Context {
   readonly roles: Roles;
   readonly settings: DefinitionSettings;
-  /** Where relative dependencies begin. */
+  /** The group against which relative paths are resolved. */
   readonly base: PathId;
   readonly version: string;
-  /** It was taken before, and a part of it is new. */
+  /** True for a partial update of an existing app. */
   readonly isUpdate?: boolean;
-  /** Of the app that this one replaces. */
+  /** The health checks of the app that this one replaces. */
   readonly storedChecks?: App["healthChecks"];
 }
 
@@ -49,7 +49,7 @@ export function completeApp(brought: App, context: Context): Result<AppDefinitio
   if (isLegacyWrong !== undefined) return err(isLegacyWrong);
   const conflict = conflictOf(app);
   if (conflict !== undefined) return err(refusal(500, conflict));
-  // Checks from a GET response stay as they are: adding the default portIndex would restart the app.
+  // Health checks copied from a GET response stay unchanged: adding the default portIndex would restart the app.
   const { storedChecks } = context;
   const isReadBack = storedChecks !== undefined && isSameValue(storedChecks, app.healthChecks);
   const today = {
@@ -97,7 +97,7 @@ function upperCased([field = "", operator = "", ...value]: AppConstraint): AppCo
   return [field, operator.toUpperCase(), ...value];
 }
 
-/** Networks of its own need a container. */
+/** An app on a non-host network gets a container if it has none. */
 function finishedContainer(app: App, isOnHost: boolean): Container | undefined {
   const given = app.container;
   if (given === undefined) {
@@ -115,7 +115,7 @@ function finishedContainer(app: App, isOnHost: boolean): Container | undefined {
   };
 }
 
-/** What only Docker's own containers know is Docker's. */
+/** Resets Docker engine options unless the container type is DOCKER. */
 function finishedImage(type: Container["type"], docker: DockerContainer): DockerContainer {
   const { forcePullImage = false, image, parameters = [], privileged = false, pullConfig } = docker;
   if (type === "DOCKER") return { forcePullImage, image, parameters, privileged };
@@ -128,7 +128,7 @@ function withDiskType(volume: AppVolume): AppVolume {
   return { ...volume, persistent: { ...volume.persistent, type: diskType(volume.persistent) } };
 }
 
-/** A bridge has a port of the host for each of the container's. */
+/** On a bridge network, every port mapping needs a host port. */
 function bridged(
   { networks }: App,
   mappings: readonly ContainerPortMapping[],
@@ -137,7 +137,7 @@ function bridged(
   return isBridge ? mappings.map((each) => ({ ...each, hostPort: each.hostPort ?? 0 })) : mappings;
 }
 
-/** Each kind of check has fields of its own. */
+/** Drops the fields that do not apply to the check's protocol. */
 function finishedCheck(check: AppHealthCheck): AppHealthCheck {
   const { command, ignoreHttp1xx = false, path, port, portIndex, ...common } = check;
   if (command !== undefined) return { ...common, command };

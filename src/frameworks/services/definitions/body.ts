@@ -1,10 +1,10 @@
-// The text of a request's body. What is no JSON is refused in the words of Marathon's parser, as far as they say something.
+// Parses request bodies. Syntax errors use the messages of Marathon's JSON parser (Jackson) where possible.
 import { endOfString } from "../../../contract/json-parse.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { BODY_DEPTH_MAX } from "./limits.ts";
 import { type Refusal, refusal } from "./refusal.ts";
 
-/** 400 for what is no JSON. */
+/** Rejects invalid JSON with HTTP 400. */
 export function parseBody(text: string): Result<unknown, Refusal> {
   if (text.trim() === "") {
     const at = '[Source: (byte[])""; line: 1, column: 0]';
@@ -13,7 +13,7 @@ export function parseBody(text: string): Result<unknown, Refusal> {
   }
   const { open, depth } = bracketsOf(text);
   if (depth > BODY_DEPTH_MAX) {
-    const reason = `More than ${BODY_DEPTH_MAX} objects and lists within each other (BODY_DEPTH_MAX)`;
+    const reason = `Objects and arrays are nested more than ${BODY_DEPTH_MAX} levels deep (BODY_DEPTH_MAX)`;
     return err(refusal(400, "Invalid JSON", reason));
   }
   try {
@@ -26,7 +26,7 @@ export function parseBody(text: string): Result<unknown, Refusal> {
 
 const SHOWN_CHARACTERS = 500;
 
-/** Where brackets open that nothing closes, the innermost last; and how many were open at once. */
+/** Returns the offsets of unclosed brackets, innermost last, and the maximum nesting depth. */
 function bracketsOf(text: string): { readonly open: readonly number[]; readonly depth: number } {
   const open: number[] = [];
   let depth = 0;
@@ -37,7 +37,10 @@ function bracketsOf(text: string): { readonly open: readonly number[]; readonly 
   return { open, depth };
 }
 
-/** @param pattern finds quotes, too: with them a text begins, which may be as long as the body, and may not end */
+/**
+ * Yields the matches outside of string literals, which can be very long or unterminated.
+ * @param pattern must also match the double quote
+ */
 function* outsideOfTexts(text: string, pattern: RegExp): Generator<RegExpExecArray, void> {
   for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
     if (found[0] === '"') pattern.lastIndex = endOfString(text, found.index) + 1;
@@ -54,7 +57,7 @@ function unclosed(text: string, at: number): string {
 }
 
 const VALUES = "(JSON String, Number, Array, Object or token 'null', 'true' or 'false')";
-/** What Node misses at a place, and how Marathon's parser says it. */
+/** Fragments of Node's syntax errors, and the equivalent Jackson messages. */
 const MISSING = [
   ["Expected ':'", "was expecting a colon to separate field name and value"],
   ["Expected ',' or '}'", "was expecting comma to separate Object entries"],
@@ -62,7 +65,7 @@ const MISSING = [
   ["property name", "was expecting double-quote to start field name"],
 ] as const;
 
-/** What Marathon's parser has no simple words for is said in Node's. */
+/** Falls back to Node's message if there is no simple Jackson equivalent. */
 function faultIn(text: string, cause: unknown): string {
   const reason = cause instanceof Error ? cause.message : String(cause);
   const missing = MISSING.find(([start]) => reason.includes(start))?.[1];
@@ -73,7 +76,7 @@ function faultIn(text: string, cause: unknown): string {
   return word === undefined ? reason : `Unrecognized token '${word}': was expecting ${VALUES}`;
 }
 
-/** The first that means nothing. */
+/** Returns the first bare word that is not a JSON literal. */
 function wordIn(text: string): string | undefined {
   for (const [word] of outsideOfTexts(text, /"|[A-Za-z_$][\w$]*/g)) {
     if (!["true", "false", "null"].includes(word)) return word;

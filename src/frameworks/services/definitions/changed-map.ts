@@ -1,11 +1,11 @@
-// A map with a few changes on top of one that stays as it is: a change of one app costs no copy of ten thousand.
+// A map that overlays changes on an immutable base map, so that changing one app does not copy ten thousand.
 
-/** Changes are laid together with the map below once they are more than one part in so many. */
+/** The overlay is merged into a new base once it reaches 1/MERGE_RATIO of the map's size. */
 const SHARE = 8;
 
 export class ChangedMap<Key, Value> implements ReadonlyMap<Key, Value> {
   readonly base: ReadonlyMap<Key, Value>;
-  /** Undefined: it is gone. */
+  /** An undefined value marks a deletion. */
   readonly changes: Map<Key, Value | undefined>;
   #size: number;
 
@@ -39,7 +39,7 @@ export class ChangedMap<Key, Value> implements ReadonlyMap<Key, Value> {
     this.changes.set(key, undefined);
   }
 
-  /** As they are at the start: who goes through them may change them. */
+  /** Iterates over a snapshot, so the map can be modified during iteration. */
   *entries(): Generator<[Key, Value], undefined> {
     const changes = new Map(this.changes);
     for (const entry of this.base) if (!changes.has(entry[0])) yield entry;
@@ -63,7 +63,7 @@ export class ChangedMap<Key, Value> implements ReadonlyMap<Key, Value> {
   }
 }
 
-/** Keys whose values may differ between the two; without a look at all of them where one was made of the other. */
+/** Returns the keys whose values may differ. Avoids a full scan if `next` is an overlay on `old`. */
 export function keysOfChanges<Key, Value>(
   old: ReadonlyMap<Key, Value>,
   next: ReadonlyMap<Key, Value>,

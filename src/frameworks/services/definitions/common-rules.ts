@@ -1,5 +1,4 @@
-// Rules between the fields that apps and pods have in common. Each gives the faults that it finds, in Marathon's words: scripts
-// look for them.
+// Validation rules shared by apps and pods. The messages are Marathon's, because scripts match on them.
 import { RE2JS } from "re2js";
 import { hasPathSegments, lastSegment } from "./paths.ts";
 import { detailsOf, type Fault } from "./reader.ts";
@@ -33,7 +32,7 @@ export function* within(path: string, faults: Faults): Faults {
   for (const fault of faults) yield { path: `${path}${fault.path}`, error: fault.error };
 }
 
-/** Of each entry of a list, at `(0)`, `(1)`, … */
+/** Validates each item of a list, under the paths `(0)`, `(1)`, … */
 export function* each<Item>(
   items: readonly Item[] | undefined,
   rules: (item: Item, index: number) => Faults,
@@ -45,7 +44,7 @@ export function hasTwins(values: readonly unknown[]): boolean {
   return new Set(values).size < values.length;
 }
 
-/** As Scala writes a number with a fraction. */
+/** Formats a number like a Scala Double. */
 export function decimal(value: number): string {
   return Number.isInteger(value) ? value.toFixed(1) : String(value);
 }
@@ -57,7 +56,7 @@ export function* needsFeature(feature: Feature, path: string, settings: Definiti
 
 const segmentPattern =
   "^(([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])\\.)*([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])|(\\.|\\.\\.)$";
-/** They are parts of the REST API's paths. */
+/** These would be ambiguous in the REST API's paths. */
 const reserved = ["restart", "tasks", "versions", ".", ".."];
 
 export function* idFaults(id: PathId): Faults {
@@ -117,7 +116,7 @@ export function* environmentFaults(
   }
 }
 
-/** DC/OS runs Marathon with this role, so its files name it without further setup. */
+/** DC/OS runs Marathon with this role, so definitions from DC/OS use it without further setup. */
 const PUBLIC_ROLE = "slave_public";
 const PUBLIC_ROLE_HINT =
   `DC/OS reserves its public agents for ${PUBLIC_ROLE}: start tepui services with --mesos-role ${PUBLIC_ROLE} and ` +
@@ -128,7 +127,7 @@ export function* roleFaults(role: string, { allowed }: Roles): Faults {
   yield* when(!allowed.has(role), "/role", `got ${role}, expected one of: [${[...allowed].join(", ")}]`);
 }
 
-/** Of an app or a pod with persistent volumes: they are reserved for its role. */
+/** Validates the role of a run spec with persistent volumes, which are reserved for that role. */
 export function* residentRoleFaults(kind: "app" | "pod", role: string, { force, previous }: Roles): Faults {
   yield* when(role === "*", "/role", `Resident ${kind}s cannot have the role *`);
   yield* when(
@@ -140,7 +139,7 @@ export function* residentRoleFaults(kind: "app" | "pod", role: string, { force, 
   );
 }
 
-/** Instances that cannot be reached are given up before they are forgotten. */
+/** An unreachable instance must become inactive before it is expunged. */
 export function* unreachableFaults(path: string, strategy: UnreachableStrategy | undefined): Faults {
   if (strategy === undefined || strategy === "disabled") return;
   const { expungeAfterSeconds: expunge = 0, inactiveAfterSeconds: inactive = 0 } = strategy;
@@ -184,7 +183,7 @@ function tooSmall(request: number): string {
   return `resource limit must be greater than or equal to requested resource (${decimal(request)})`;
 }
 
-/** Undefined: there is nothing against it. */
+/** Returns the error message, or undefined if the constraint is valid. */
 export function constraintFault({ fieldName, operator, value }: Constraint): string | undefined {
   if (fieldName === "") return "missing field for constraint declaration";
   const isNumber = value !== undefined && /^[-+]?\d+$/.test(value);
@@ -237,7 +236,6 @@ export function* linuxFaults({ seccomp, ipcInfo }: LinuxInfo = {}): Faults {
   );
 }
 
-/** Of a file to fetch. */
 export function isUri(text: string): boolean {
   return !/[\s<>"{}|\\^`]|%(?![0-9a-fA-F]{2})/.test(text) && text !== "" && !text.startsWith(":");
 }

@@ -1,12 +1,10 @@
-// Apps start after what they depend on: other apps, or all that is in a group. What a group depends on, all in it does.
+// Detects dependency cycles. An app can depend on apps and on whole groups, and inherits the dependencies of its
+// ancestor groups.
 import type { Wanted } from "../model.ts";
 import { isWithin, parentsOf } from "./paths.ts";
 import type { PathId } from "./types.ts";
 
-/**
- * Whether something would have to run before itself.
- * @param changed apps, pods and groups that are new or different: a new circle has one of them in it
- */
+/** @param changed ids of the new or modified run specs and groups; any new cycle passes through one of them */
 export function hasCycle(wanted: Wanted, changed: readonly PathId[]): boolean {
   const done = new Set<string>();
   return changed.flatMap((id) => startsOf(id, wanted)).some((start) => isOnCycle(start, wanted, done));
@@ -22,7 +20,7 @@ function membersOf(group: PathId, { specs }: Wanted): readonly PathId[] {
   return [...specs.keys()].filter((id) => isWithin(id, group));
 }
 
-/** Goes along what is waited for, in depth; whoever is met again on the way waits for itself. */
+/** Iterative depth-first search. A node that is already on the current path closes a cycle. */
 function isOnCycle(start: string, wanted: Wanted, done: Set<string>): boolean {
   const way = new Map([[start, nextOf(start, wanted)[Symbol.iterator]()]]);
   const last = [start];
@@ -42,7 +40,10 @@ function isOnCycle(start: string, wanted: Wanted, done: Set<string>): boolean {
   return false;
 }
 
-/** All that is in a group is a node of its own, or groups that wait for groups would have a line for each pair of apps. */
+/**
+ * Prefix of a node that stands for all members of a group. Without it, a dependency between two groups would need an
+ * edge for each pair of apps.
+ */
 const ALL_IN = "all in ";
 
 function nextOf(node: string, wanted: Wanted): readonly string[] {

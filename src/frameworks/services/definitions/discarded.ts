@@ -1,4 +1,4 @@
-// Known fields of an app that have no effect. Marathon accepts them silently, so they are reported instead of refused.
+// Finds known app fields that have no effect. Marathon accepts them silently, so they cause warnings instead of errors.
 import { isFilled, modernPart, usesHostNetwork } from "./modern.ts";
 import type { Unknown } from "./reader.ts";
 import type { DefinitionSettings } from "./settings.ts";

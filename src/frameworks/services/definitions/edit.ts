@@ -1,22 +1,25 @@
-// A request that changes what shall run, read and ready to be done.
+// A parsed request to change the desired state.
 import type { Result } from "../../../kernel/result.ts";
 import type { RunSpec, Wanted } from "../model.ts";
 import type { Unknown } from "./reader.ts";
 import type { Refusal } from "./refusal.ts";
 import type { PathId } from "./types.ts";
 
-/** A request that is good in form. `change` is for `Services.change`: it checks against what runs then. */
+/**
+ * A request that passed schema validation. Pass `change` to `Services.change`; it validates against the state at that
+ * time.
+ */
 export interface Edit {
-  /** The apps, pods or groups that it names, as absolute paths. */
+  /** Absolute ids of the apps, pods or groups in the request. */
   readonly ids: readonly PathId[];
-  /** What Marathon takes no notice of. `ignoredOf` says what of it a person probably meant. */
+  /** Fields that Marathon would ignore. `toFieldWarnings` turns them into warnings. */
   readonly unknown: readonly Unknown[];
   readonly change: (wanted: Wanted, version: string) => Result<Wanted, Refusal>;
 }
 
-/** What was, for requests that lead back to it. */
+/** Earlier versions, for rollback requests. */
 export interface Past {
   readonly spec: (id: PathId, version: string) => RunSpec | undefined;
-  /** All that should run from that version on, until the next. */
+  /** The desired state as of that version. */
   readonly wanted: (version: string) => Wanted | undefined;
 }

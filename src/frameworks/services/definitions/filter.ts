@@ -1,4 +1,4 @@
-// Which apps a list shows: by parts of the id or the command, and by labels.
+// Filters app lists by id substring, command substring and label selector.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { type Refusal, refusal } from "./refusal.ts";
 import type { AppDefinition, KVLabels } from "./types.ts";
@@ -6,7 +6,10 @@ import type { AppDefinition, KVLabels } from "./types.ts";
 export interface AppQuery {
   readonly id?: string | undefined;
   readonly cmd?: string | undefined;
-  /** `a==b, c!=d, e in (f, g), h notin (i), j`; what is no letter, digit, `-`, `_` or `.` needs a backslash. */
+  /**
+   * For example, `a==b, c!=d, e in (f, g), h notin (i), j`. Characters other than letters, digits, `-`, `_` and `.`
+   * need a backslash.
+   */
   readonly label?: string | undefined;
 }
 
@@ -35,7 +38,7 @@ const selector = new RegExp(
   "y",
 );
 
-/** Undefined: it cannot be read. */
+/** Returns undefined if the selector is malformed. */
 function labelTests(text: string): readonly LabelTest[] | undefined {
   const tests: LabelTest[] = [];
   let at = 0;

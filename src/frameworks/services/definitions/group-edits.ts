@@ -1,4 +1,4 @@
-// What requests about groups do: a tree of apps and groups takes the place of what was there, or all of it is scaled or led back.
+// Turns group requests into edits of the desired state: replace a subtree, scale it or roll it back.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { Wanted } from "../model.ts";
 import { completeApp } from "./app.ts";
@@ -28,7 +28,7 @@ import {
 } from "./tree.ts";
 import type { App, PathId } from "./types.ts";
 
-/** POST /v2/groups/{id}; `/` where the path has no id. */
+/** POST /v2/groups/{id}. `path` is `/` if the URL has no id. */
 export function createGroup(
   path: PathId,
   body: unknown,
@@ -82,12 +82,12 @@ export function changeGroup(
   });
 }
 
-/** A group from a GET response has a version too, but does not ask for a rollback. */
+/** A group copied from a GET response also has a version, but is not a rollback request. */
 function isReadBack({ pods, version }: GroupPart): boolean {
   return pods !== undefined && version !== undefined;
 }
 
-/** A GET response may be outdated, or have empty lists because of `embed`. */
+/** Rejects implicit deletions, because a GET response may be outdated or have empty lists due to `embed`. */
 function withoutDeletions(before: Wanted, next: Result<Wanted, Refusal>): Result<Wanted, Refusal> {
   const deleted = next.ok ? [...before.specs.keys()].find((id) => !next.value.specs.has(id)) : undefined;
   const error = `the request would delete ${deleted}; remove the group's version to confirm`;
@@ -95,7 +95,7 @@ function withoutDeletions(before: Wanted, next: Result<Wanted, Refusal>): Result
   return refused === undefined ? next : err(refused);
 }
 
-/** @param isMixed something in the request changes apps */
+/** @param changesApps true if the request contains apps at any level */
 function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: boolean): Faults {
   const isAlone = Object.keys(part).length === 1;
   const known = wanted.groups.get(id);
@@ -140,17 +140,20 @@ function changesServices({ apps, groups = [] }: GroupPart): boolean {
   return apps !== undefined || groups.some(changesServices);
 }
 
-/** A tree that takes the place of what was there. */
+/** Working state while a subtree is replaced. */
 interface NewTree {
   readonly draft: Draft;
   readonly wanted: Wanted;
-  /** That there were, by the group that they are in. */
+  /** The existing apps, by parent group. */
   readonly appsIn: ReadonlyMap<PathId, readonly PathId[]>;
-  /** Ids that are new or different. */
+  /** Ids that are new or modified. */
   readonly changed: PathId[];
 }
 
-/** What lists leave out is deleted, but for pods; where there is no list, all stays. */
+/**
+ * Deletes apps and groups that are missing from a list in the request. An omitted list changes nothing, and pods are
+ * never deleted from a group.
+ */
 function newTree(draft: Draft, wanted: Wanted, id: PathId, part: GroupPart): Result<Wanted, Refusal> {
   const tree: NewTree = { draft, wanted, appsIn: appsByGroup(wanted), changed: [] };
   const top = topOf(id) ?? "";
@@ -173,7 +176,7 @@ function appsByGroup({ specs }: Wanted): ReadonlyMap<PathId, readonly PathId[]> 
   return apps;
 }
 
-/** @returns what is wrong with one of its apps */
+/** @returns the first validation failure, if any */
 function replaceGroup(
   tree: NewTree,
   id: PathId,
@@ -245,7 +248,7 @@ function putPods(
   return undefined;
 }
 
-/** All apps in it, rounded up. Pods stay. */
+/** Scales all apps in the group, rounding up. Pods are not scaled. */
 function scaledGroup(draft: Draft, group: PathId, factor: number): Result<Wanted, Refusal> {
   for (const [id, spec] of draft.specs) {
     if (spec.kind !== "app" || !isWithin(id, group)) continue;

@@ -1,18 +1,18 @@
-// The type of groups in requests.
+// The schema of groups in requests.
 import { wholeApp } from "./app-shape.ts";
 import { wholePod } from "./pod-shape.ts";
 import { flag, isObject, list, moment, object, optional, type Reader, real, text } from "./reader.ts";
 import { pathId } from "./shapes.ts";
 import type { GroupUpdate, Pod } from "./types.ts";
 
-/** A group that is named by the request's path need not name itself. */
+/** The id is optional if the request's URL contains it. */
 export type GroupPart = Partial<Omit<GroupUpdate, "groups">> & {
   readonly groups?: readonly GroupPart[];
-  /** Only in a group from a GET response. */
+  /** Present only in a group copied from a GET response. */
   readonly pods?: readonly { readonly spec: Pod }[];
 };
 
-/** A pod's status. Only its definition is input. */
+/** Reads a pod status and uses only its definition. */
 const podStatus: Reader<{ readonly spec: Pod }> = {
   read(json, path, notes) {
     const spec = wholePod.read(isObject(json) ? (json.spec ?? json) : json, path, notes);

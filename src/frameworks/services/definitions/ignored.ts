@@ -1,17 +1,17 @@
-// Fields of a request that there are none of. Marathon passes over them in silence; who wrote them is told, with what was meant.
+// Builds warnings for request fields that Marathon would silently ignore, with spelling suggestions.
 import { nearestOf } from "../../../kernel/nearest.ts";
 import type { Unknown } from "./reader.ts";
 
 export interface Ignored {
-  /** `/instnaces` */
+  /** For example, `/instnaces`. */
   readonly path: string;
-  /** The known field that is written most alike. */
+  /** The known field with the most similar spelling. */
   readonly nearest?: string;
   /** Why a known field has no effect. */
   readonly reason?: string;
 }
 
-/** What Marathon shows beside the definition. People send back what they got. */
+/** Read-only fields of Marathon's responses. Clients often send them back, so they cause no warning. */
 const shownOnly = new Set([
   "deployments",
   "lastTaskFailure",

@@ -1,5 +1,5 @@
-// Definitions, for the REST API, the core and the command line: JSON as people bring it becomes a change of what shall run, and
-// what runs is shown as Marathon shows it. Everything here is pure.
+// Parses request JSON into edits of the desired state, and renders definitions as Marathon does. All functions are
+// pure.
 
 export { type ChangeAppOptions, changeApp, changeApps, createApp } from "./app-edits.ts";
 export { parseBody } from "./body.ts";

@@ -1,4 +1,4 @@
-// Every bound of definitions, with its unit.
+// Limits on definitions.
 
-/** Objects and lists within each other, in the body of a request. */
+/** Maximum nesting depth of objects and arrays in a request body. */
 export const BODY_DEPTH_MAX = 100;

@@ -1,4 +1,5 @@
-// Apps in today's fields: `ports`, `uris`, `ipAddress` and the network and ports of `container.docker` say the same in older ones.
+// Migrates deprecated app fields (`ports`, `uris`, `ipAddress`, and the network and port mappings of
+// `container.docker`) to their replacements.
 import type { DefinitionSettings } from "./settings.ts";
 import type {
   App,
@@ -12,7 +13,7 @@ import type {
   ReadinessCheck,
 } from "./types.ts";
 
-/** Why old and new fields of one app cannot both hold; undefined if they can. */
+/** Returns an error message if deprecated fields conflict with their replacements. */
 export function conflictOf({
   container,
   ipAddress,
@@ -40,7 +41,7 @@ export function isFilled(list: readonly unknown[] | undefined): boolean {
   return list !== undefined && list.length > 0;
 }
 
-/** Of a partial update: what it does not speak of is not added. */
+/** Migrates a partial update without adding fields that it omits. */
 export function modernPart(part: Partial<App>, settings: DefinitionSettings): Partial<App> {
   const { ipAddress: _, ports, uris, ...rest } = part;
   const fetch = fetchOf(part);
@@ -59,8 +60,8 @@ export function modernPart(part: Partial<App>, settings: DefinitionSettings): Pa
 }
 
 /**
- * Of a whole app, with the port that it gets if it names none.
- * @param isUpdate its health checks are not new: they stay as they are, or a change of its scale would start it anew
+ * Migrates a complete app, and adds the default port if it defines none.
+ * @param isUpdate leave the health checks unchanged; otherwise scaling the app would restart it
  */
 export function modernApp(app: App, settings: DefinitionSettings, isUpdate = false): App {
   const part = modernPart(app, settings);
@@ -92,7 +93,7 @@ export function hasPersistentVolumes({ container }: Partial<App>): boolean {
   return container?.volumes?.some((volume) => "persistent" in volume) === true;
 }
 
-/** Without a word about networks it is the host's. */
+/** The host network is the default. */
 export function usesHostNetwork(networks: readonly Network[] | undefined): boolean {
   return !isFilled(networks) || networks?.some(({ mode }) => mode === "host") === true;
 }
@@ -149,7 +150,7 @@ function discovered({ ipAddress }: Partial<App>): readonly ContainerPortMapping[
 const blankMapping: ContainerPortMapping = { containerPort: 0, labels: {}, protocol: "tcp", servicePort: 0 };
 export const defaultMapping: ContainerPortMapping = { ...blankMapping, name: "default" };
 
-/** @param ports as many as the app defines outside of its container */
+/** @param ports the number of `portDefinitions`; the mappings are padded to that length */
 function withMappings(container: Container, isOnHost: boolean, ports: number): Container {
   const { portMappings = [defaultMapping], ...rest } = container;
   if (isOnHost) return rest;

@@ -1,4 +1,4 @@
-// What requests about pods do.
+// Turns create and update requests for pods into edits of the desired state.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { Wanted } from "../model.ts";
 import type { Edit } from "./edit.ts";
@@ -30,7 +30,7 @@ export function createPod(body: unknown, settings: DefinitionSettings): Result<E
   });
 }
 
-/** PUT /v2/pods/{id}: makes it if there is none. */
+/** PUT /v2/pods/{id}. Creates the pod if it does not exist. */
 export function changePod(
   path: PathId,
   body: unknown,

@@ -1,4 +1,4 @@
-// The rules between the fields of a pod.
+// Cross-field validation of pods.
 import {
   acceptedRoleFaults,
   constraintFault,
@@ -28,7 +28,7 @@ export function hasPersistentVolume({ volumes = [] }: Pod): boolean {
   return volumes.some((volume) => "persistent" in volume);
 }
 
-/** Of a pod as it was brought. */
+/** Validates a pod as it was submitted. */
 export function* podFaults(pod: Pod, settings: DefinitionSettings): Faults {
   const { containers, networks, scaling, scheduling, secrets = {} } = pod;
   const id = absolutePath(pod.id);
@@ -198,7 +198,7 @@ function* residentFaults(pod: Pod): Faults {
   );
 }
 
-/** Of a pod with all its defaults. */
+/** Validates a pod after all defaults are applied. */
 export function* finishedPodFaults(pod: Pod, roles: Roles): Faults {
   const { role = roles.default, scheduling } = pod;
   const isResident = hasPersistentVolume(pod);

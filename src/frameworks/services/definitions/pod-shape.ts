@@ -1,4 +1,4 @@
-// The type of pods.
+// The schema of pods.
 import {
   dictionary,
   type Fields,
@@ -156,7 +156,7 @@ const fixedScaling = object<PodScalingPolicy>({
   kind: required(oneOf("fixed")),
   instances: withDefault(whole(), 1),
 });
-/** A kind that there is none of is said of the policy as a whole. */
+/** An unknown `kind` is reported at the policy's path, as in Marathon. */
 const scaling: Reader<PodScalingPolicy> = {
   read(json, at, notes) {
     if (isObject(json) && json.kind === "fixed") return fixedScaling.read(json, at, notes);
@@ -221,5 +221,5 @@ const fields: Fields<Pod> = {
 };
 
 export const wholePod = object<Pod>(fields);
-/** As it is kept: nothing is left out that has a default. */
+/** A stored pod, in which all defaults are filled in. */
 export const keptPod: Reader<PodDefinition> = object<PodDefinition>(fields);

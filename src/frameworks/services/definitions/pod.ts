@@ -1,4 +1,4 @@
-// A pod as it is kept and shown: as it was brought, with all its defaults.
+// Normalizes a pod from a request into its stored form: validates it and fills in all defaults.
 import { err, type Result } from "../../../kernel/result.ts";
 import { refusalOf } from "./common-rules.ts";
 import { carefulUpgrade, named, replacedAtOnce, swiftUpgrade } from "./defaults.ts";

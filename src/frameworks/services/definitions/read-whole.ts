@@ -1,4 +1,4 @@
-// A reader's answer to a whole request: the value, or Marathon's refusal with all faults.
+// Parses a request body with a schema, and returns the value or Marathon's error response with all violations.
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";

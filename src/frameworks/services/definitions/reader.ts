@@ -1,11 +1,11 @@
-// Reads parsed JSON by a description of its types, and says all that is wrong with it at once, as Marathon does. What no type
-// knows is passed over, and noted.
+// Schema combinators for parsed JSON. Like Marathon, they report all violations at once. Unknown fields are recorded
+// and ignored.
 
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Detail } from "./refusal.ts";
 
 export interface Reader<Value> {
-  /** Undefined: `notes` has a fault. */
+  /** Returns undefined after adding at least one violation to `issues`. */
   readonly read: (json: unknown, path: string, notes: Notes) => Value | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface Fault {
   readonly error: string;
 }
 
-/** A field that has no effect: an unknown one, unless `reason` says otherwise. */
+/** A field that has no effect. It is unknown, unless `reason` gives another cause. */
 export interface Unknown {
   readonly path: string;
   readonly name: string;
@@ -33,7 +33,10 @@ export function newNotes(): Notes {
   return { faults: [], unknown: [] };
 }
 
-/** One entry for each path, in the order in which they were found. @param root what the path of the whole is called */
+/**
+ * Groups violations by path, in the order in which they were found.
+ * @param root how to print the empty path
+ */
 export function detailsOf(faults: readonly Fault[], root: "" | "/" = "/"): readonly Detail[] {
   const errors = new Map<string, Set<string>>();
   for (const { path, error } of faults) {
@@ -96,7 +99,7 @@ export function real(rules: NumberRules = {}): Reader<number> {
   };
 }
 
-/** `long`: of 64 bits, as far as JSON's numbers are exact; else of 32. */
+/** A 32-bit integer, or with `long` any safe integer. */
 export function whole(rules: NumberRules & { readonly long?: boolean } = {}): Reader<number> {
   return {
     read(json, path, notes) {
@@ -124,7 +127,7 @@ export const flag: Reader<boolean> = {
 
 const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
-/** A moment, as all versions are written: UTC with milliseconds. */
+/** An RFC 3339 timestamp, normalized to the format of versions: UTC with milliseconds. */
 export const moment: Reader<string> = {
   read(json, path, notes) {
     if (typeof json !== "string") return fail(notes, path, "error.expected.date");
@@ -133,7 +136,7 @@ export const moment: Reader<string> = {
   },
 };
 
-/** `unique`: what is there twice counts once. */
+/** With `unique`, duplicates are dropped. */
 export function list<Item>(
   item: Reader<Item>,
   rules: { readonly min?: number; readonly unique?: boolean } = {},
@@ -171,7 +174,7 @@ export function dictionary<Value>(
   };
 }
 
-/** A name such as `__proto__` is one like all others. */
+/** `Object.fromEntries` treats `__proto__` as an ordinary key. */
 function ownEntries<Value>(
   entries: readonly (readonly [string, Value | undefined])[],
 ): Readonly<Record<string, Value>> {
@@ -191,7 +194,7 @@ export function optional<Value>(reader: Reader<Value>): Field<Value> {
   return { kind: "optional", reader };
 }
 
-/** A list or a map that says nothing when it is empty. A partial update empties it with it. */
+/** An optional list or map that is dropped when empty, except in a partial update, where it clears the field. */
 export function unlessEmpty<Value extends object>(reader: Reader<Value>): Field<Value> {
   return { kind: "unless-empty", reader };
 }
@@ -200,13 +203,13 @@ export function withDefault<Value>(reader: Reader<Value>, value: NoInfer<Value>)
   return { kind: "default", reader, value };
 }
 
-/** Each field of the type, in the order in which it is shown. */
+/** One entry per field of the type, in output order. */
 export type Fields<Type> = { readonly [Name in keyof Type]-?: Field<Exclude<Type[Name], undefined>> };
 
 export interface ObjectRules {
-  /** No field must be there, and none gets its default: what a partial update brings. */
+  /** For partial updates: no field is required and no defaults are applied. */
   readonly partial?: boolean;
-  /** Marathon words faults in types without any rules for their fields in another way. */
+  /** Marathon uses different error messages for types whose fields have no constraints. */
   readonly plain?: boolean;
 }
 
@@ -269,7 +272,7 @@ function isEmpty(value: unknown): boolean {
   return typeof value === "object" && value !== null && Object.keys(value).length === 0;
 }
 
-/** The first of them that fits. If none does, the last one says why. */
+/** Uses the first alternative that matches. If none does, reports the violations of the last one. */
 export function union<Types extends readonly unknown[]>(
   ...readers: { readonly [Index in keyof Types]: Reader<Types[Index]> }
 ): Reader<Types[number]> {

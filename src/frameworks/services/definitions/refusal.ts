@@ -1,9 +1,9 @@
-// Why a request changes nothing, as Marathon's REST API says it: an HTTP status and a body with a message, and often the fields.
+// Error responses of Marathon's REST API: an HTTP status and a body with a message and optional per-field details.
 
 export interface Refusal {
   readonly kind: "refused";
   readonly status: 400 | 403 | 404 | 409 | 422 | 500 | 503;
-  /** Goes out as it is. */
+  /** Sent verbatim. */
   readonly body: RefusalBody;
 }
 
@@ -13,7 +13,7 @@ export interface RefusalBody {
 }
 
 export interface Detail {
-  /** `/container/volumes(0)/mode` */
+  /** For example, `/container/volumes(0)/mode`. */
   readonly path: string;
   readonly errors: readonly string[];
 }

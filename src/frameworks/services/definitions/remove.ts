@@ -1,4 +1,4 @@
-// What DELETE does.
+// Turns DELETE requests into edits of the desired state.
 import { err, type Result } from "../../../kernel/result.ts";
 import type { Wanted } from "../model.ts";
 import type { Edit } from "./edit.ts";
@@ -8,7 +8,7 @@ import { defaultSettings } from "./settings.ts";
 import { draftOf, dropGroup, dropSpec, finished } from "./tree.ts";
 import type { PathId } from "./types.ts";
 
-/** 404 comes from `change`. A group goes with all that is in it; `/` is emptied. */
+/** Deletes a group recursively; the root group is only emptied. `change` returns 404 for an unknown id. */
 export function remove(kind: "app" | "pod" | "group", path: PathId): Edit {
   const id = absolutePath(path);
   return { ids: [id], unknown: [], change: (wanted, version) => without(wanted, version, kind, id) };

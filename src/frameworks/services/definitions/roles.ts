@@ -1,20 +1,20 @@
-// Which Mesos roles an app or a pod may have: the process' own, or that of its top-level group.
+// Determines the Mesos roles that a run spec may use: the framework's default role, or the name of its top-level group.
 import type { Wanted } from "../model.ts";
 import { isTopLevel, topOf } from "./paths.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type { PathId } from "./types.ts";
 
 export interface Roles {
-  /** Of what names none. */
+  /** Used if the definition has no role. */
   readonly default: string;
   readonly allowed: ReadonlySet<string>;
-  /** What it had until now. */
+  /** The run spec's current role. */
   readonly previous?: string;
-  /** Existing reservations keep the old role, so that one with volumes may change its own only with `force`. */
+  /** Existing reservations retain the old role, so changing the role of a run spec with volumes requires `force`. */
   readonly force: boolean;
 }
 
-/** @param enforced what a request says of the group that it brings, before that is there */
+/** @param options.enforced the group's `enforceRole` from the same request, which overrides the stored value */
 export function rolesFor(
   id: PathId,
   wanted: Wanted,

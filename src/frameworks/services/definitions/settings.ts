@@ -1,18 +1,18 @@
-// What reading a definition depends on, beside the definition: the same names and meanings as Marathon's flags.
+// Settings that affect validation and defaults. They have the same names and meanings as Marathon's flags.
 
 export type Feature = "external_volumes" | "gpu_resources" | "secrets";
 
 export interface DefinitionSettings {
-  /** The role of what names none, outside of groups that enforce theirs. */
+  /** The default role outside of groups with `enforceRole`. */
   readonly mesosRole: string;
-  /** Definitions that need another one are refused. */
+  /** Enabled features. Definitions that need any other feature are rejected. */
   readonly features: ReadonlySet<Feature>;
-  /** The container network of what names none. */
+  /** The name given to container networks that have none. */
   readonly defaultNetworkName?: string;
   readonly mesosBridgeName: string;
-  /** Whether new top-level groups make their name the role of all that is in them. */
+  /** Whether new top-level groups get `enforceRole`. */
   readonly newGroupEnforceRole: "off" | "top";
-  /** Service ports are given out from here; both ends belong to it. */
+  /** Inclusive range of automatically assigned service ports. */
   readonly localPortMin: number;
   readonly localPortMax: number;
 }

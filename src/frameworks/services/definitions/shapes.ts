@@ -1,4 +1,4 @@
-// The types that apps and pods have in common: bounds and defaults of each field, in the order in which they are shown.
+// Schemas shared by apps and pods, with each field's limits and default. Fields are listed in output order.
 import { isPathText, label } from "./paths.ts";
 import {
   dictionary,
@@ -41,7 +41,7 @@ import type {
 const networkLabel = /^[a-z0-9]([-a-z0-9_]*[a-z0-9])?$/;
 
 export const name = text({ minLength: 1, maxLength: 63, matches: (value) => label.test(value) });
-/** As long as one likes. */
+/** Like `name`, but with no length limit. */
 export const legacyName = text({ minLength: 1, matches: (value) => label.test(value) });
 export const pathId = text({ minLength: 1, matches: isPathText });
 export const someText = text({ minLength: 1 });
@@ -115,7 +115,7 @@ const unreachableTimes = object<UnreachableEnabled>({
   inactiveAfterSeconds: withDefault(whole({ min: 0, long: true }), 0),
   expungeAfterSeconds: withDefault(whole({ min: 0, long: true }), 0),
 });
-/** Every text switches it off, `"on"` too. */
+/** Any string disables the strategy, even `"on"`. */
 export const unreachableStrategy: Reader<UnreachableStrategy> = {
   read: (json, at, notes) => (typeof json === "string" ? "disabled" : unreachableTimes.read(json, at, notes)),
 };

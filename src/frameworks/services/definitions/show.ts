@@ -1,9 +1,9 @@
-// Definitions as JSON of Marathon's REST API.
+// Renders definitions as JSON for Marathon's REST API.
 import type { AppDefinition, PodDefinition } from "./types.ts";
 
 type Shown = Readonly<Record<string, unknown>>;
 
-/** `isNew`: as POST answers, without what it was given since. */
+/** `isNew` omits `versionInfo`, as Marathon's POST response does. */
 export function showApp(app: AppDefinition, { isNew = false }: { readonly isNew?: boolean } = {}): Shown {
   if (!isNew) return { ...app };
   const { versionInfo: _, ...rest } = app;

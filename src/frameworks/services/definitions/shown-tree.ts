@@ -1,4 +1,4 @@
-// What shall run, read back from the answer of GET /v2/groups: so that others can say what a change would do before it is made.
+// Parses a GET /v2/groups response back into a desired state, so that clients can preview a change.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { Group, RunSpec, Wanted } from "../model.ts";
 import { keptApp } from "./app-shape.ts";

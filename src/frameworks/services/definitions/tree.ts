@@ -1,4 +1,4 @@
-// Groups as a tree over the flat maps of what shall run: who is put in gets its groups, and no two of one id.
+// Edits the group tree, which is stored as flat maps. Creates missing ancestor groups and checks that ids are unique.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { Group, RunSpec, Wanted } from "../model.ts";
 import { ChangedMap } from "./changed-map.ts";
@@ -9,7 +9,7 @@ import type { Refusal } from "./refusal.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type { PathId } from "./types.ts";
 
-/** What shall run, while a change is being put together. */
+/** A desired state that is being edited. */
 export interface Draft {
   readonly groups: ChangedMap<PathId, Group>;
   readonly specs: ChangedMap<PathId, RunSpec>;
@@ -21,7 +21,7 @@ export function draftOf(wanted: Wanted, version: string, settings: DefinitionSet
   return { groups: new ChangedMap(wanted.groups), specs: new ChangedMap(wanted.specs), version, settings };
 }
 
-/** Makes the groups above it, too, and says that they changed. */
+/** Gives the groups the draft's version, and creates those that are missing. */
 export function touchGroups(draft: Draft, parents: readonly PathId[]): void {
   for (const id of parents) putGroup(draft, { ...(draft.groups.get(id) ?? newGroup(id, draft)), id });
 }
@@ -42,7 +42,7 @@ export function putSpec(draft: Draft, spec: RunSpec): void {
   draft.specs.set(id, spec);
 }
 
-/** An app may take the place of a group that there is nothing in. */
+/** A run spec may take the id of an empty group. */
 function dropEmptyGroup(draft: Draft, id: PathId): void {
   if (draft.groups.has(id) && !specsIn(draft, id).next().value) dropGroup(draft, id);
 }
@@ -56,7 +56,7 @@ export function dropSpec(draft: Draft, id: PathId): void {
   touchGroups(draft, parentsOf(id));
 }
 
-/** With all that is in it. `/` stays, empty. */
+/** Deletes the group recursively. The root group is only emptied. */
 export function dropGroup(draft: Draft, group: PathId): void {
   for (const id of draft.specs.keys()) if (id !== group && isWithin(id, group)) draft.specs.delete(id);
   for (const id of draft.groups.keys()) if (isWithin(id, group)) draft.groups.delete(id);
@@ -68,7 +68,10 @@ export function childGroups({ groups }: Draft, parent: PathId): readonly PathId[
   return [...groups.keys()].filter((id) => id !== ROOT && parentOf(id) === parent);
 }
 
-/** @param changed the ids that are new or different */
+/**
+ * Checks the draft for id conflicts and dependency cycles, and returns the new desired state.
+ * @param changed ids that are new or modified
+ */
 export function finished(draft: Draft, changed: readonly PathId[]): Result<Wanted, Refusal> {
   const { groups, specs } = draft;
   const taken = changed.flatMap((id) => [id, ...parentsOf(id)]).find((id) => groups.has(id) && specs.has(id));
@@ -80,7 +83,7 @@ export function finished(draft: Draft, changed: readonly PathId[]): Result<Wante
   return isWrong === undefined ? ok({ groups, specs }) : err(isWrong);
 }
 
-/** Said of each group that holds both. */
+/** Rejects an id that both an app and a pod use. Like Marathon, reports it for every ancestor group. */
 export function sharedIdRefusal(wanted: Wanted, id: PathId, kind: RunSpec["kind"]): Refusal | undefined {
   const other = wanted.specs.get(id);
   if (other === undefined || other.kind === kind) return undefined;
@@ -88,7 +91,7 @@ export function sharedIdRefusal(wanted: Wanted, id: PathId, kind: RunSpec["kind"
   return refusalOf(parentsOf(id).map((group) => ({ path: pathOfGroup(wanted, group), error })));
 }
 
-/** Marathon counts all groups but `/`, those nearer to it first. */
+/** Marathon's error path indexes all non-root groups, sorted by depth. */
 function pathOfGroup({ groups }: Pick<Wanted, "groups">, id: PathId): string {
   if (id === ROOT) return "";
   const others = [...groups.keys()].filter((each) => each !== ROOT);

@@ -1,7 +1,7 @@
-// Marathon's definitions of what shall run, as its REST API has them. A field with a question mark may be left out by people;
-// what this program keeps has its defaults filled in ("AppDefinition", "PodDefinition").
+// Types of the definitions in Marathon's REST API. Requests may omit optional fields; the stored forms, `AppDefinition`
+// and `PodDefinition`, have their defaults filled in.
 
-/** What is there in every app that was taken. */
+/** Fields that every stored app has. */
 type Filled =
   | "backoffFactor"
   | "backoffSeconds"

@@ -4,13 +4,13 @@ import type { RunSpec } from "../model.ts";
 import { volumesOf } from "../placement/volumes.ts";
 import { diskType } from "./volume-rules.ts";
 
-/** The role counts too: volumes are reserved for it, and no other role is offered them. */
+/** Also compares the role, because volumes are reserved for it and offered to no other role. */
 export function hasSameVolumes(a: RunSpec, b: RunSpec): boolean {
   const [before, after] = [comparable(a), comparable(b)];
   return isSameValue(before, after) && (before.length === 0 || a.definition.role === b.definition.role);
 }
 
-/** `data (500 MB) in role shop`, or `none`. */
+/** For example, `data (500 MB) in role shop`, or `none`. */
 export function describeVolumes(spec: RunSpec): string {
   const volumes = volumesOf(spec).map(({ containerPath, info }) => `${containerPath} (${info.size} MB)`);
   return volumes.length === 0 ? "none" : `${volumes.join(", ")} in role ${spec.definition.role}`;

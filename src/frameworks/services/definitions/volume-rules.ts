@@ -1,4 +1,4 @@
-// The rules for the volumes of apps.
+// Validation of app volumes.
 import { each, type Faults, hasTwins, isExpression, needsFeature, when, within } from "./common-rules.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type {
@@ -55,7 +55,7 @@ export function* diskFaults(disk: PersistentVolumeInfo): Faults {
   yield* when(profileName === "", "/profileName", "must not be empty");
 }
 
-/** Only mounted disks have profiles. */
+/** Only mount disks have profiles, so a profile implies that type. */
 export function diskType({ profileName, type }: PersistentVolumeInfo): "root" | "path" | "mount" {
   return type ?? (profileName === undefined ? "root" : "mount");
 }

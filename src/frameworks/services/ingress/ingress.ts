@@ -1,5 +1,4 @@
-// Listens on the ports of services and passes connections on to their instances, to one after the other. It knows nothing of what is
-// said there, so everything that speaks TCP will do.
+// A TCP proxy that listens on service ports and balances connections round-robin across instances.
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { addressText } from "../../../kernel/address.ts";
@@ -19,11 +18,11 @@ interface OpenPort {
   readonly server: Server;
   readonly warn: Warn;
   targets: readonly Target[];
-  /** Of the next connection. */
+  /** Round-robin counter. */
   next: number;
 }
 
-/** Whoever went without a word would hold a place for ever. */
+/** Without TCP keepalive, a peer that vanished would occupy a connection slot forever. */
 const ASKED_WHEN_SILENT = { keepAlive: true, keepAliveInitialDelay: INGRESS_SILENCE_MS_MAX };
 
 export class Ingress {
@@ -38,7 +37,7 @@ export class Ingress {
     this.#warn = throttledWarnings(tracer, () => performance.now());
   }
 
-  /** Connections that are under way go on, wherever they lead. */
+  /** Updates the listening ports and their targets. Established connections are not affected. */
   lead(targets: Targets): void {
     for (const [port, { server }] of this.#open) {
       if (targets.has(port)) continue;
@@ -57,12 +56,12 @@ export class Ingress {
     this.lead(new Map());
   }
 
-  /** A port that is taken is tried again with the next look. */
+  /** If the port is in use, the next update retries it. */
   #listen(port: number, targets: readonly Target[]): void {
     const server = createServer(
       { allowHalfOpen: true, pauseOnConnect: true, ...ASKED_WHEN_SILENT },
       (client) => {
-        // Before it is passed on: whoever leaves then has no fault of ours.
+        // A client can disconnect before it is proxied.
         client.on("error", () => client.destroy());
         takeOn(open, client, INGRESS_ROUNDS);
       },
@@ -74,14 +73,14 @@ export class Ingress {
       this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: error.message });
       this.#open.delete(port);
     });
-    // One that takes its place may begin before it ends.
+    // `reusePort` lets a replacement ingress start before this one exits.
     server.listen({ host: this.#host, port, reusePort: true }, () =>
       this.#tracer.info("ingress.port-opened", { port, instances: targets.length }),
     );
   }
 }
 
-/** Where no instance takes the connection, those of the next look may. */
+/** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
 function takeOn(open: OpenPort, client: Socket, rounds: number): void {
   const { port, targets, next } = open;
   open.next++;
@@ -95,7 +94,10 @@ function takeOn(open: OpenPort, client: Socket, rounds: number): void {
   });
 }
 
-/** To the first that takes the connection. @param onNone there is none */
+/**
+ * Proxies the client to the first target that accepts the connection.
+ * @param onAllFailed called if no target does
+ */
 function passOn(
   open: OpenPort,
   client: Socket,
@@ -131,10 +133,10 @@ function passOn(
   });
 }
 
-/** All that comes from one goes to the other. */
+/** Pipes one direction of a connection, and propagates errors and aborts. */
 export function join(from: Duplex, to: Duplex): void {
   from.on("error", () => to.destroy());
-  // What has said all may go while the other side still takes it.
+  // After a clean end of stream, the other side must be allowed to flush.
   from.on("close", () => {
     if (!from.readableEnded) to.destroy();
   });

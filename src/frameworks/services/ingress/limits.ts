@@ -1,12 +1,12 @@
-// Bounds of the ingress, with their units.
+// Limits and timeouts of the ingress.
 
-/** Between two looks at where instances run. Milliseconds. */
+/** Interval between polls for the current targets. */
 export const INGRESS_LOOK_MS = 1_000;
-/** An instance whose machine does not take a connection in this time is passed over for the next one. Milliseconds. */
+/** Connect timeout, after which the next target is tried. */
 export const INGRESS_CONNECT_MS_MAX = 3_000;
-/** Connections of one port at a time; more are closed at once. */
+/** Maximum number of concurrent connections per port. Further connections are closed immediately. */
 export const INGRESS_CONNECTIONS_MAX = 10_000;
-/** So often all instances are tried for a connection, a look apart, before it is closed. */
+/** How many times all targets are tried, one poll interval apart, before a client is disconnected. */
 export const INGRESS_ROUNDS = 4;
-/** A side that says nothing for so long is asked by its system whether it is still there. Milliseconds. */
+/** Idle time before TCP keepalive probes start. */
 export const INGRESS_SILENCE_MS_MAX = 60_000;

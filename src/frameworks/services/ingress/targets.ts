@@ -6,7 +6,7 @@ import { INGRESS_LABEL } from "../core/spec.ts";
 export interface IngressApp {
   readonly container?: { readonly portMappings?: readonly IngressPort[] };
   readonly portDefinitions?: readonly IngressPort[];
-  /** Absent while services of an older release are active. The remaining fields are read only then. */
+  /** Absent if the leader runs an older release. The remaining fields are used only then. */
   readonly backends?: readonly Backend[];
   readonly healthChecks?: readonly unknown[];
   readonly tasks?: readonly {
@@ -31,7 +31,7 @@ export interface Target {
 /** By service port. A port without targets is still opened. */
 export type Targets = ReadonlyMap<number, readonly Target[]>;
 
-/** Lists the apps that have the label. */
+/** Lists the apps that have the ingress label. */
 export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends`;
 
 export function targetsOf(apps: readonly IngressApp[]): Targets {

@@ -1,4 +1,4 @@
-// From an app and its parts of an offer to its task.
+// Builds the TaskInfo of an app from the resources allocated to it.
 import type { CommandInfo, ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { AppDefinition, ResourceLimits } from "../definitions/types.ts";
 import { checkOfApp, healthCheckOfApp } from "./checks.ts";
@@ -44,7 +44,7 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
   return { operation: launch(task), tasks: { [APP_CONTAINER]: { id, hostPorts } } };
 }
 
-/** A program among the task's files, which is given the command as its words. */
+/** Builds a custom executor: a program in the sandbox that receives the command as its arguments. */
 function executorOf(
   { executor, cmd, args = [] }: AppDefinition,
   taskId: string,

@@ -1,5 +1,5 @@
-// The checks that agents make: health checks of the kinds MESOS_… and COMMAND, those of pods, and generic ones. Marathon's own
-// HTTP and TCP checks are made by the services' process.
+// Builds the checks that agents run: MESOS_* and COMMAND health checks, pod health checks, and general checks. The
+// scheduler runs Marathon's HTTP and TCP health checks itself.
 import type { CheckInfo, CommandInfo, HealthCheck } from "../../../contract/types.ts";
 import type {
   AppCheck,
@@ -11,14 +11,14 @@ import type {
 import { given } from "./given.ts";
 import type { SpecPort } from "./spec-ports.ts";
 
-/** Where a server of the task is asked: from within its network. */
+/** The task's ports. Agents probe them from inside the task's network namespace. */
 export interface AskedPorts {
   readonly ports: readonly SpecPort[];
-  /** 0 for none. */
+  /** 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
 }
 
-/** Zero failures in Marathon are no limit, in Mesos the first one would be too many. */
+/** In Marathon, `maxConsecutiveFailures: 0` means no limit, but Mesos would kill the task on the first failure. */
 const FAILURES_MAX = 2 ** 32 - 1;
 
 interface Times {
@@ -31,7 +31,7 @@ export function isMadeByAgent({ protocol = "HTTP" }: AppHealthCheck): boolean {
   return protocol === "COMMAND" || protocol.startsWith("MESOS_");
 }
 
-/** Mesos has one health check for a task: the first counts. */
+/** Mesos supports one health check per task, so the first is used. */
 export function healthCheckOfApp(
   checks: readonly AppHealthCheck[] | undefined,
   asked: AskedPorts,

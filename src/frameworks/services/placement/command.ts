@@ -1,4 +1,4 @@
-// What a task runs, as whom, and with which files.
+// Builds the CommandInfo of a task: command, user and URIs to fetch.
 import type { CommandInfo, CommandInfoURI, Environment } from "../../../contract/types.ts";
 import type { AppDefinition, Artifact, PodContainer, PodDefinition } from "../definitions/types.ts";
 import { given } from "./given.ts";
@@ -7,7 +7,7 @@ export function commandOfApp(app: AppDefinition, environment: Environment): Comm
   return { ...wordsOfApp(app), ...urisOf(app.fetch), ...given({ user: app.user }), environment };
 }
 
-/** With an image the words are for its own command, which the agent puts before them. */
+/** With an image, `args` are passed to the image's entrypoint. */
 function wordsOfApp({ cmd = "", args = [], container }: AppDefinition): CommandInfo {
   if (args.length === 0) return cmd === "" ? { shell: false } : { shell: true, value: cmd };
   const value = container?.docker === undefined ? args[0] : undefined;

@@ -1,5 +1,5 @@
-// Whether an agent is where an app or a pod wants its instances: about its host name, region, zone or an attribute, also beside
-// where the others are.
+// Evaluates placement constraints against an agent's hostname, region, zone and attributes, and against the placement
+// of other instances.
 import { RE2JS } from "re2js";
 import { minOf } from "../../../kernel/lists.ts";
 import type { AppConstraint, Constraint, VolumeConstraint } from "../definitions/types.ts";
@@ -7,7 +7,7 @@ import type { Place, RunSpec } from "../model.ts";
 import { type Counts, type Neighbours, valueAt, Whereabouts } from "./whereabouts.ts";
 
 export class Constraints {
-  /** Compiled once for each definition. */
+  /** Compiled regular expressions, by constraint. */
   readonly #expressions = new WeakMap<object, RE2JS | null>();
   readonly #whereabouts = new Whereabouts();
 
@@ -15,7 +15,7 @@ export class Constraints {
     return constraintsOf(spec).every((constraint) => this.#isMet(constraint, place, neighbours));
   }
 
-  /** Of a disk for a volume: only its path can be asked for, by an expression. */
+  /** Evaluates a volume constraint. Only LIKE and UNLIKE on the disk's `path` are supported. */
   isPathMet(constraint: VolumeConstraint, path: string): boolean {
     const [field, operator, value = ""] = constraint;
     const isLike = this.#expression(constraint, value)?.testExact(path);
@@ -47,7 +47,7 @@ export class Constraints {
     }
   }
 
-  /** Null for one that cannot be read: nothing is like it, and nothing unlike. */
+  /** Returns null for an invalid expression, which satisfies neither LIKE nor UNLIKE. */
   #expression(constraint: object, text: string): RE2JS | null {
     const known = this.#expressions.get(constraint);
     if (known !== undefined) return known;
@@ -57,7 +57,7 @@ export class Constraints {
   }
 }
 
-/** Others stay in the region of the masters. */
+/** Run specs without a region constraint run only in the masters' region. */
 export function asksForRegions(spec: RunSpec): boolean {
   return constraintsOf(spec).some((constraint) => partsOf(constraint)[0] === "@region");
 }
@@ -80,7 +80,10 @@ function partsOf(constraint: Constraint | AppConstraint): readonly (string | und
     : constraint;
 }
 
-/** A new group is always well; one that there is must be among the smallest, and only when there are as many as were said. */
+/**
+ * The GROUP_BY rule: a new group always matches. An existing group matches if it is among the smallest and the
+ * requested number of groups exists.
+ */
 function isEven(counts: Counts, here: string, groups: number): boolean {
   const count = counts.get(here);
   if (count === undefined) return true;

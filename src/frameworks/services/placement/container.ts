@@ -1,4 +1,4 @@
-// ContainerInfo: image, networks with their published ports, volumes, what is special to Linux, a terminal.
+// Builds ContainerInfo: image, networks and port mappings, volumes, Linux options and TTY.
 import type {
   ContainerInfo,
   ContainerInfoDockerInfo,
@@ -21,16 +21,16 @@ import { labelsOf } from "./labels.ts";
 import type { SecretOf } from "./secrets.ts";
 import type { SpecPort } from "./spec-ports.ts";
 
-/** The agent's own bridge. */
+/** Name of the agent's default bridge network. */
 const BRIDGE = "bridge";
 
 export interface Published {
   readonly ports: readonly SpecPort[];
-  /** 0 for none. */
+  /** 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
 }
 
-/** Undefined for a task that has nothing of all that. */
+/** Returns undefined if the task needs no container settings. */
 export function containerOfApp(
   app: AppDefinition,
   taskId: string,
@@ -99,7 +99,7 @@ function dockerInfo(
   };
 }
 
-/** Left out on the host's network. */
+/** Returns no field for the host network. */
 export function networkInfosOf(
   networks: readonly Network[],
   published: Published,
@@ -119,13 +119,16 @@ export function networkInfosOf(
   };
 }
 
-/** One for each protocol. @param network only those that are published there */
+/**
+ * Returns one mapping per port and protocol.
+ * @param network include only the ports that are mapped on this network
+ */
 function mappingsOf({ ports, hostPorts }: Published, network?: string): readonly NetworkInfoPortMapping[] {
   return ports.flatMap(({ containerPort, protocols, networkNames }, at) => {
     const host_port = hostPorts[at] ?? 0;
     const isThere = network === undefined || networkNames.length === 0 || networkNames.includes(network);
     if (containerPort === undefined || host_port === 0 || !isThere) return [];
-    // Who tells others of its port needs the one that they reach.
+    // A container port of 0 means the host port, so that the task can advertise the port that it listens on.
     return protocols.map((protocol) => ({ host_port, container_port: containerPort || host_port, protocol }));
   });
 }
@@ -133,7 +136,7 @@ function mappingsOf({ ports, hostPorts }: Published, network?: string): readonly
 export function linuxInfoOf({ seccomp, ipcInfo }: LinuxInfo = {}): { readonly linux_info?: MesosLinuxInfo } {
   if (seccomp === undefined && ipcInfo === undefined) return {};
   const { profileName, unconfined } = seccomp ?? {};
-  // A profile says by itself that there is one.
+  // A profile name implies `unconfined: false`.
   const confined = unconfined === true ? { unconfined } : given({ profile_name: profileName });
   const linux_info = {
     ...(seccomp === undefined ? {} : { seccomp: confined }),
@@ -142,7 +145,7 @@ export function linuxInfoOf({ seccomp, ipcInfo }: LinuxInfo = {}): { readonly li
   return { linux_info };
 }
 
-/** Persistent ones are among the task's resources. */
+/** Skips persistent volumes, which are passed as resources. */
 function volumeOf(volume: AppVolume, secretOf: SecretOf): readonly Volume[] {
   const { containerPath: container_path } = volume;
   if ("persistent" in volume) return [];
@@ -151,7 +154,7 @@ function volumeOf(volume: AppVolume, secretOf: SecretOf): readonly Volume[] {
   }
   if ("external" in volume) {
     const { name = "", provider } = volume.external;
-    // The agent refuses either, with a message that names the volume.
+    // The agent rejects both kinds with a message that names the volume.
     const source =
       provider === "csi"
         ? ({ type: "CSI_VOLUME" } as const)

@@ -1,10 +1,11 @@
-// What service discovery and load balancers read off a task: a name, and the ports with theirs, their protocols and labels.
+// Builds DiscoveryInfo for DNS and load balancers: the task's name, and its ports with their names, protocols and
+// labels.
 import type { DiscoveryInfo, Port } from "../../../contract/types.ts";
 import type { KVLabels, Network, PathId } from "../definitions/types.ts";
 import { labelsOf } from "./labels.ts";
 import { isOnHost, type SpecPort } from "./spec-ports.ts";
 
-/** `/shop/web` is `web.shop`. */
+/** Converts `/shop/web` to `web.shop`. */
 export function hostNameOf(id: PathId): string {
   return id
     .split("/")
@@ -13,7 +14,7 @@ export function hostNameOf(id: PathId): string {
     .join(".");
 }
 
-/** @param hostPorts of the ports in their order, 0 for none */
+/** @param hostPorts parallel to `ports`, with 0 for a port that has no host port */
 export function discoveryOf(
   id: PathId,
   networks: readonly Network[] | undefined,
@@ -41,7 +42,7 @@ function portsOf(port: SpecPort, hostPort: number, networks: readonly Network[])
   );
 }
 
-/** It is reached only in the networks themselves. */
+/** Scope labels for a port that is reachable only on container networks. */
 function scopesOf({ networkNames }: SpecPort, networks: readonly Network[]): readonly KVLabels[] {
   const names = networkNames.length > 0 ? networkNames : networks.flatMap(({ name }) => name ?? []);
   return names.map((name) => ({ "network-scope": "container", "network-name": name }));

@@ -1,4 +1,4 @@
-// The variables that a task finds: what Marathon says of it and of its ports, and the definition's own.
+// Builds a task's environment: Marathon's variables for the task and its ports, and the definition's own.
 import type { Environment, EnvironmentVariable } from "../../../contract/types.ts";
 import { decimal } from "../definitions/common-rules.ts";
 import type {
@@ -14,7 +14,7 @@ import { isOnHost, type SpecPort } from "./spec-ports.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Labels that are longer are no variables. */
+/** Longer labels are not exported as variables. */
 const VALUE_CHARACTERS_MAX = 512;
 const LABEL_PREFIX = "MARATHON_APP_LABEL_";
 const PORT_MIN = 1025;
@@ -24,13 +24,13 @@ export interface TaskContext {
   readonly taskId: string;
   readonly host: string;
   readonly ports: readonly SpecPort[];
-  /** 0 for none. */
+  /** 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
   readonly random: () => number;
   readonly secretOf: SecretOf;
 }
 
-/** What the definition says itself wins. */
+/** The definition's variables override Marathon's. */
 export function environmentOfApp(app: AppDefinition, context: TaskContext): Environment {
   const image = app.container?.docker?.image;
   const own = {
@@ -46,7 +46,10 @@ export function environmentOfApp(app: AppDefinition, context: TaskContext): Envi
   return environmentOf([own, app.env ?? {}], context.secretOf);
 }
 
-/** Here Marathon's own win. @param context with the ports of the whole pod */
+/**
+ * In a pod, Marathon's variables override the definition's.
+ * @param context contains the ports of the entire pod
+ */
 export function environmentOfContainer(
   pod: PodDefinition,
   container: PodContainer,
@@ -100,12 +103,15 @@ function labelVariables(labels: KVLabels): Variables {
   };
 }
 
-/** Letters, digits and `_`. */
+/** Converts text to a valid variable name. */
 function nameOf(text: string): string {
   return text.replaceAll(/[^a-zA-Z0-9_]+/g, "_").toUpperCase();
 }
 
-/** `PORT0`, `PORT1` … by order, `PORT_8080` by the number in the definition, `PORT_HTTP` by name, `PORT` the first, `PORTS` all. */
+/**
+ * Sets `PORT0`, `PORT1`, … by index, `PORT_8080` by declared number, `PORT_HTTP` by name, `PORT` to the first port and
+ * `PORTS` to all.
+ */
 function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
   if (ports.length === 0) return {};
   const variables: Record<string, string> = {};
@@ -115,7 +121,7 @@ function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
     variables[`PORT${at}`] = number;
     variables[`PORT_${declared === 0 ? number : declared}`] = number;
     if (name === undefined || hostPorts[at] === 0) continue;
-    // A shell cannot read a name with a dash in it; programs may look for the one that Marathon gives.
+    // Marathon's name can contain dashes, which shells cannot read, so a sanitized name is set too.
     variables[`PORT_${name.toUpperCase()}`] = number;
     variables[`PORT_${nameOf(name)}`] = number;
   }
@@ -124,7 +130,7 @@ function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
   return { ...variables, ...(first === undefined ? {} : { PORT: String(first) }), PORTS: reached.join(",") };
 }
 
-/** In a network of its own a container may listen where it likes. */
+/** On a container network every port is free. */
 function anyPort(random: () => number): number {
   return PORT_MIN + Math.floor(random() * (PORT_MAX - PORT_MIN));
 }

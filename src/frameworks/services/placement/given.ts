@@ -1,8 +1,8 @@
-// Messages with many fields that may be left out.
+// A helper for building messages with many optional fields.
 
 type Given<Fields> = { readonly [Key in keyof Fields]?: Exclude<Fields[Key], undefined> };
 
-/** The fields without those that are undefined, for types in which a field is left out or has a value. */
+/** Drops undefined fields, as `exactOptionalPropertyTypes` requires. */
 export function given<Fields extends object>(fields: Fields): Given<Fields> {
   return Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value !== undefined),

@@ -1,4 +1,4 @@
-// What a placed instance is given: its parts of an offer and its ports.
+// The resources allocated to an instance, and the operations that launch it.
 import type { ExecutorInfo, Offer, OfferOperation, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { PlacementRequest } from "../parts.ts";
 import type { SecretOf } from "./secrets.ts";
@@ -6,18 +6,18 @@ import type { SecretOf } from "./secrets.ts";
 export interface Grant {
   readonly offer: Offer;
   readonly request: PlacementRequest;
-  /** In the order of the needs. */
+  /** One list per resource request, in the same order. */
   readonly resources: readonly (readonly Resource[])[];
   readonly volumes: readonly Resource[];
   readonly ports: readonly Resource[];
-  /** Of all ports of the definition in their order, 0 for none. */
+  /** Parallel to the definition's ports, with 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
   readonly secretOf: SecretOf;
 }
 
 export interface Launch {
   readonly operation: OfferOperation;
-  /** By container: the id of its task and its ports. */
+  /** Task id and host ports, by container name. */
   readonly tasks: Readonly<Record<string, { readonly id: string; readonly hostPorts: readonly number[] }>>;
 }
 

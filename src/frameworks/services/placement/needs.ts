@@ -1,4 +1,4 @@
-// What of an offer the parts of an instance take: its task, or its executor and containers.
+// The scalar resources that an instance requests for its executor and tasks.
 import type { Resource } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { AppDefinition, ExecutorResources } from "../definitions/types.ts";
@@ -16,7 +16,10 @@ const REASONS = [
   ["gpus", "InsufficientGpus"],
 ] as const satisfies readonly (readonly [keyof Need, RejectReason])[];
 
-/** Of the task of an app, and of its executor if it brings one; or of a pod's executor, then of each container. */
+/**
+ * For an app, returns the task's request and then that of its custom executor, if any. For a pod, returns the
+ * executor's and then each container's.
+ */
 export function needsOf({ kind, definition }: RunSpec): readonly Need[] {
   if (kind === "pod") {
     return [definition.executorResources, ...definition.containers.map(({ resources }) => resources)];
@@ -24,12 +27,12 @@ export function needsOf({ kind, definition }: RunSpec): readonly Need[] {
   return hasOwnExecutor(definition) ? [definition, definition.executorResources ?? {}] : [definition];
 }
 
-/** `//cmd` is the agent's own, as is none. */
+/** An empty string and `//cmd` both mean the default command executor. */
 export function hasOwnExecutor({ executor }: AppDefinition): boolean {
   return executor !== "" && executor !== "//cmd";
 }
 
-/** For each need its resources, in the same order, or what there is too little of. */
+/** Returns the resources for each request in order, or the reject reason if a resource is insufficient. */
 export function takeNeeds(
   rest: Rest,
   needs: readonly Need[],

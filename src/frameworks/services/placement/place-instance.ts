@@ -1,4 +1,5 @@
-// An offer and an instance: the operations that launch it there, or why not, in the order in which Marathon asks.
+// Matches an instance against an offer. Returns the operations that launch it, or the first reject reason in Marathon's
+// order.
 import type { Offer } from "../../../contract/types.ts";
 import { configOf, hasReadinessChecks } from "../core/spec.ts";
 import type { Place, RejectReason, RunSpec } from "../model.ts";
@@ -16,10 +17,10 @@ import { findVolumes } from "./volumes.ts";
 
 const NS_PER_MS = 1_000_000n;
 
-/** An app or a pod that has it, with `unrestricted`, may also use agents whose GPUs it does not need. */
+/** With the value `unrestricted`, this label lets a run spec that needs no GPUs run on agents that have GPUs. */
 const GPU_LABEL = "GPU_SCHEDULING_BEHAVIOR";
 
-/** It remembers what it compiled, and nothing else: all that counts comes with each call. */
+/** The returned function holds only caches. Its result depends only on its arguments. */
 export function newPlacement(): PlaceInstance {
   const constraints = new Constraints();
   return (offered, request) => {
@@ -33,7 +34,7 @@ function refused(reason: RejectReason): Placement {
   return { kind: "refused", reason };
 }
 
-/** What speaks against the agent, whatever there is left of the offer. */
+/** Runs the checks that do not depend on resource amounts. */
 function objectionOf(
   { offer, left }: OfferRest,
   { spec, instance, neighbours, nowMs, homeRegion }: PlacementRequest,
@@ -87,7 +88,7 @@ function placeAt(
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...taken, offer, request, secretOf };
   const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
-  // Stored before the launch, so DNS never sees the task running without this mark.
+  // Persisted before the launch, so that DNS never sees a running task without its readiness state.
   const readiness = hasReadinessChecks(spec) ? { isReady: false } : {};
   return {
     kind: "placed",

@@ -1,4 +1,4 @@
-// Where an offer's agent stands, as constraints and people see it.
+// Extracts an agent's identity, location and attributes from an offer.
 import type { Attribute, Offer } from "../../../contract/types.ts";
 import type { AgentAttribute, Place } from "../model.ts";
 
@@ -20,7 +20,7 @@ function attributeOf(attribute: Attribute): AgentAttribute {
   return { name: attribute.name, text: textOf(attribute) };
 }
 
-/** As Mesos writes them: `1.5`, `[1-3,7-9]`, `{a,b}`. */
+/** Uses Mesos' text format: `1.5`, `[1-3,7-9]`, `{a,b}`. */
 function textOf({ type, scalar, ranges, set, text }: Attribute): string {
   switch (type) {
     case "SCALAR":

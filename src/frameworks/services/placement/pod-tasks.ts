@@ -1,4 +1,4 @@
-// From a pod and its parts of an offer to its executor and the tasks of its containers.
+// Builds the executor and the task group of a pod from the resources allocated to it.
 import type { ContainerInfo, ExecutorInfo, Resource, TaskInfo, Volume } from "../../../contract/types.ts";
 import type { PodContainer, PodDefinition, PodVolume, VolumeMount } from "../definitions/types.ts";
 import { killPolicyOf, limitsOf } from "./app-task.ts";
@@ -13,7 +13,7 @@ import type { SecretOf } from "./secrets.ts";
 import { portsOfContainer, portsOfPod, type SpecPort } from "./spec-ports.ts";
 import { taskIdOf } from "./task-id.ts";
 
-/** In the sandbox of the pod. */
+/** Directory of ephemeral volumes, relative to the pod's sandbox. */
 const VOLUMES_FOLDER = "volumes";
 
 export function launchPod(pod: PodDefinition, grant: Grant): Launch {
@@ -39,7 +39,7 @@ export function launchPod(pod: PodDefinition, grant: Grant): Launch {
   };
 }
 
-/** Ports, persistent volumes and networks are the executor's: its containers share them. */
+/** Ports, persistent volumes and networks belong to the executor, and all containers share them. */
 function executorOf(
   pod: PodDefinition,
   executorId: string,
@@ -93,7 +93,7 @@ function taskOf(
   };
 }
 
-/** Unless it is an old pod, each container has its memory for itself. */
+/** Each container has its own cgroups unless `legacySharedCgroups` is set. */
 function containerOf(pod: PodDefinition, container: PodContainer, secretOf: SecretOf): ContainerInfo {
   const { image, volumeMounts = [], linuxInfo, tty } = container;
   const volumes = volumeMounts.map((mount) => volumeOf(mount, pod.volumes ?? [], secretOf));

@@ -1,20 +1,20 @@
-// Ports out of the ranges of an offer. Who asks for any gets neighbours, so that the ranges stay whole, from a place that is
-// drawn, so that a port is not soon used again, while load balancers still send it what was for the instance before.
+// Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
+// position, so that a port is not reused while load balancers still route to its previous owner.
 
-/** Both ends included. */
+/** Both bounds are inclusive. */
 export interface PortRange {
   readonly begin: number;
   readonly end: number;
 }
 
-/** Pieces of an offer's ports that are cut further where a port is drawn. */
+/** Beyond this many ranges, allocation starts at the beginning of a range instead of splitting one. */
 const RANGES_WHOLE_MAX = 16;
 
 /**
- * @param wanted a number for that port, 0 for any, undefined for none
- * @param groups for any, those of the first are taken first
- * @param place in [0, 1): where in a group to begin to look for any
- * @returns the ports, 0 where none is wanted; null if one is not to be had
+ * @param requested for each port: a fixed number, 0 for a dynamic port, or undefined for no host port
+ * @param groups the offered ranges, in order of preference
+ * @param position returns a number in [0, 1) that selects where the search in a group starts
+ * @returns the ports, with 0 for no host port, or null if a port is unavailable
  */
 export function choosePorts(
   wanted: readonly (number | undefined)[],
@@ -34,7 +34,7 @@ export function isIn(ranges: readonly PortRange[], port: number): boolean {
   return ranges.some(({ begin, end }) => port >= begin && port <= end);
 }
 
-/** Neighbours in one range. */
+/** Merges consecutive ports into ranges. */
 export function rangesOf(ports: readonly number[]): readonly PortRange[] {
   const ranges: PortRange[] = [];
   for (const port of [...ports].sort((a, b) => a - b)) {
@@ -71,9 +71,9 @@ function* freePorts(
   }
 }
 
-/** The same ports, the last of them followed by the first. */
+/** Rotates the ranges so that they start at the given relative position. */
 function turned(ranges: readonly PortRange[], place: number): readonly PortRange[] {
-  // In many pieces already: from the beginning of one, so that there are no more of them.
+  // Already fragmented: start at a range boundary to avoid another split.
   if (ranges.length > RANGES_WHOLE_MAX) return turnedAt(ranges, Math.floor(place * ranges.length), 0);
   let before = Math.floor(place * ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0));
   for (const [at, { begin, end }] of ranges.entries()) {

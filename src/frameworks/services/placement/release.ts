@@ -1,18 +1,18 @@
-// Gives back what is reserved for instances that will not come again: volumes are destroyed, and all of it is anybody's.
+// Destroys the volumes and unreserves the resources of instances that will not be relaunched.
 import type { OfferOperation, Resource } from "../../../contract/types.ts";
 import type { OfferRest } from "../parts.ts";
 import { ownerOf } from "./reservations.ts";
 
 export interface Release {
-  /** Empty if there is nothing of the kind in the offer. */
+  /** Empty if the offer has nothing to release. */
   readonly operations: readonly OfferOperation[];
-  /** Without what is given back: that is offered anew. */
+  /** Excludes the released resources, which the master offers again later. */
   readonly rest: OfferRest;
 }
 
 /**
- * @param isKept whether the instance is still known, and its volumes belong on this agent. What other frameworks have
- * reserved is not asked about
+ * @param isInUse whether the instance still exists and has its volumes on this agent; not called for other frameworks'
+ * reservations
  */
 export function release({ offer, left = [] }: OfferRest, isKept: (instanceId: string) => boolean): Release {
   const isOver = (resource: Resource): boolean => {
@@ -32,7 +32,7 @@ export function release({ offer, left = [] }: OfferRest, isKept: (instanceId: st
   };
 }
 
-/** The disk that it was made on. */
+/** Returns the disk resource that the volume was created on. */
 function withoutVolume(resource: Resource): Resource {
   const { disk, ...plain } = resource;
   return disk?.source === undefined ? plain : { ...plain, disk: { source: disk.source } };

@@ -1,8 +1,11 @@
-// For whom resources of an offer are kept: for a role, and by the labels of a reservation for one instance. Offers write
-// reservations in one of two ways, by the framework's capabilities; what is made of a resource is written as it was.
+// Reads and creates reservations. Labels tie a reservation to one instance. Offers use one of two formats, depending on
+// the RESERVATION_REFINEMENT capability, and a new reservation uses the format of its resource.
 import type { Labels, Resource } from "../../../contract/types.ts";
 
-/** Both are Marathon's names. The instance keeps its reservations under all its tasks' ids. */
+/**
+ * Marathon's label names. Despite its name, `marathon_task_id` holds the instance id, so reservations survive
+ * relaunches.
+ */
 const FRAMEWORK_LABEL = "marathon_framework_id";
 const INSTANCE_LABEL = "marathon_task_id";
 
@@ -18,12 +21,12 @@ export interface Reservation extends Owner {
   readonly principal?: string;
 }
 
-/** `*` for what is not reserved. */
+/** Returns `*` for an unreserved resource. */
 export function roleOf({ reservations = [], role = UNRESERVED }: Resource): string {
   return reservations.at(-1)?.role ?? role;
 }
 
-/** The instance that it is reserved for; undefined if it is for no single one. */
+/** Returns the instance that the resource is reserved for, if any. */
 export function ownerOf({ reservations = [], reservation }: Resource): Owner | undefined {
   const labels = (reservations.at(-1) ?? reservation)?.labels?.labels;
   if (labels === undefined) return undefined;

@@ -1,20 +1,21 @@
-// What is left of an offer while an instance takes its parts of it. Amounts are counted in thousandths, as the masters do.
+// The unused resources of an offer while one instance is being matched. Like the master, it does arithmetic in
+// thousandths.
 import type { Resource } from "../../../contract/types.ts";
 import { choosePorts, isIn, type PortRange, rangesOf, withoutPorts } from "./port-ranges.ts";
 
-/** Which resources may be taken, the lowest number first; undefined: not this one. */
+/** Ranks a resource. Lower ranks are used first, and undefined excludes the resource. */
 export type Preference = (resource: Resource) => number | undefined;
 
 export interface TakenPorts {
-  /** As they were wanted; 0 where none was. */
+  /** In request order, with 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
   readonly resources: readonly Resource[];
 }
 
 export class Rest {
-  /** In the order in which they are taken. */
+  /** In order of preference. */
   #open: Resource[];
-  /** Volumes, and what is reserved for others. */
+  /** Volumes, and resources that are reserved for other roles or instances. */
   #closed: readonly Resource[];
 
   constructor(left: readonly Resource[], prefer: Preference) {
@@ -33,7 +34,7 @@ export class Rest {
     return [...this.#open, ...this.#closed];
   }
 
-  /** Parts that make up the amount; null, with nothing taken, if there is not so much. */
+  /** Takes resources that add up to the amount. If there are too few, takes nothing and returns null. */
   take(name: string, amount: number): readonly Resource[] | null {
     let missing = thousandths(amount);
     if (missing === 0) return [];
@@ -52,7 +53,7 @@ export class Rest {
     return taken;
   }
 
-  /** A part of one of the volumes' disks, or all of it. */
+  /** Takes part or all of a specific disk, for a volume. */
   takeFrom(disk: Resource, amount: number): Resource {
     const left = thousandths(disk.scalar?.value ?? 0) - thousandths(amount);
     const after = left > 0 ? [withAmount(disk, left)] : [];
@@ -66,10 +67,7 @@ export class Rest {
     this.#closed = this.#closed.filter((each) => each !== volume);
   }
 
-  /**
-   * @param wanted a number for that port, 0 for any, undefined for none
-   * @param place in [0, 1): where to begin to look for any
-   */
+  /** See `choosePorts` for the parameters. */
   takePorts(wanted: readonly (number | undefined)[], place: () => number): TakenPorts | null {
     const offered = this.#open.filter(({ name }) => name === "ports");
     const hostPorts = choosePorts(

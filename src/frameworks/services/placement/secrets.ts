@@ -1,21 +1,21 @@
-// The Secret message for a secret that a definition names.
+// Builds the Secret messages for the secrets that a definition references.
 import type { Secret } from "../../../contract/types.ts";
 import type { Secrets } from "../definitions/types.ts";
 
-/** The services' store. Secrets are its keys with SECRET_PREFIX. */
+/** Name of the services' store. Secrets are stored under keys that start with SECRET_PREFIX. */
 export const SERVICES_STORE = "marathon";
 export const SECRET_PREFIX = "secret/";
 
-/** @param name as the definition calls it */
+/** @param name the key in the definition's `secrets` */
 export type SecretOf = (name: string) => Secret;
 
-/** Undefined for a source that is not known to exist. */
+/** Returns undefined if the source is not known to exist. */
 export type FindSecret = (source: string) => Secret | undefined;
 
 export function secretsOf(definitions: Secrets | undefined, find: FindSecret): SecretOf {
   return (name) => {
     const source = definitions?.[name]?.source ?? name;
-    // If it is still missing at launch, the task fails with its name: better than a task that runs without it.
+    // If the secret is still missing at launch, the task fails with its name instead of running without it.
     return find(source) ?? referenceTo(SECRET_PREFIX + secretNameOf(source));
   };
 }
@@ -24,7 +24,7 @@ export function referenceTo(key: string): Secret {
   return { type: "REFERENCE", reference: { name: `${SERVICES_STORE}/${key}` } };
 }
 
-/** `/shop/token` and `shop/token` are one secret. */
+/** `/shop/token` and `shop/token` name the same secret. */
 export function secretNameOf(source: string): string {
   return source.replace(/^\/+/, "");
 }

@@ -1,4 +1,4 @@
-// The ports of an app or a pod in one form, whichever of Marathon's three they were written in.
+// A common representation of Marathon's three kinds of ports: port definitions, port mappings and pod endpoints.
 import type {
   AppDefinition,
   ContainerPortMapping,
@@ -15,13 +15,13 @@ export interface SpecPort {
   readonly name?: string;
   readonly protocols: readonly string[];
   readonly labels: KVLabels;
-  /** 0: any of those that are offered; undefined: none. */
+  /** 0 for a dynamic port, undefined for no host port. */
   readonly hostPort: number | undefined;
-  /** In a network of its own; 0: the same as on the host. Undefined on the host's network. */
+  /** 0 means the same as the host port. Undefined on the host network. */
   readonly containerPort: number | undefined;
-  /** The number that its variable `PORT_…` is named by. */
+  /** The number in the name of the `PORT_<number>` variable. */
   readonly declared: number;
-  /** In which networks it is published; in all of them if empty. */
+  /** The networks on which the port is mapped. Empty means all. */
   readonly networkNames: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export function portsOfApp(app: AppDefinition): readonly SpecPort[] {
   return (app.container?.portMappings ?? []).map((mapping) => mappedPort(mapping, isBridge));
 }
 
-/** A port of an app is also the one that load balancers serve it at, so it is no wish unless that is said. */
+/** `port` is the service port. It is also the host port only with `requirePorts`. */
 function portOnHost(
   { port = 0, name, protocol, labels = {} }: PortDefinition,
   isRequired: boolean,

@@ -1,4 +1,5 @@
-// The parts of an offer that an instance takes. One that has persistent volumes has all of it reserved, under its own name.
+// Allocates an instance's resources from an offer. For an instance with persistent volumes, all of them are reserved
+// under its id.
 import type { Offer, OfferOperation, Resource } from "../../../contract/types.ts";
 import type { LocalVolume, RejectReason } from "../model.ts";
 import type { PlacementRequest } from "../parts.ts";
@@ -11,12 +12,12 @@ import { portsOf } from "./spec-ports.ts";
 import { findVolumes, takeDisk, volumeOn, volumesOf, type WantedVolume } from "./volumes.ts";
 
 export interface Parts extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
-  /** RESERVE and CREATE, as far as there is something new. */
+  /** RESERVE and CREATE for new reservations and volumes. */
   readonly operations: readonly OfferOperation[];
   readonly localVolumes: readonly LocalVolume[];
 }
 
-/** First what is reserved for the instance itself, then for the role, then what anybody may have. */
+/** Prefers resources reserved for the instance, then those reserved for the role, then unreserved ones. */
 export function preferenceOf(
   { spec, instance }: PlacementRequest,
   accepted: ReadonlySet<string>,
@@ -29,12 +30,12 @@ export function preferenceOf(
     const role = roleOf(resource);
     if (!accepted.has(role)) return undefined;
     if (role === UNRESERVED) return 2;
-    // What the operator has reserved cannot be reserved once more for the instance.
+    // Resources that the operator reserved cannot be reserved again for the instance.
     return hasVolumes ? undefined : 1;
   };
 }
 
-/** @returns what there is too little of, if so */
+/** @returns the allocation, or the reject reason if a resource is insufficient */
 export function takeParts(
   offer: Offer,
   rest: Rest,
@@ -76,7 +77,7 @@ function takeDisks(
   return disks;
 }
 
-/** What is the instance's already stays as it is. */
+/** Reserves the unreserved resources and creates the new volumes. Existing reservations are unchanged. */
 function reserve(parts: Parts, disks: readonly NewDisk[], offer: Offer, request: PlacementRequest): Parts {
   const { spec, instance, principal } = request;
   const reservation = {

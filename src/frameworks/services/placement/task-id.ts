@@ -1,7 +1,7 @@
-// Names of tasks: `web_front.instance-` and a UUID, the container, and how often the instance was started.
+// Builds task ids from the instance id, the container name and the incarnation.
 import type { Instance } from "../model.ts";
 
-/** Of the only container of an app. */
+/** The container name in an app's task id. */
 export const APP_CONTAINER = "_app";
 
 export function taskIdOf({ id, incarnation }: Instance, container: string): string {

@@ -1,5 +1,4 @@
-// Persistent volumes of an instance: those that wait for it in an offer, and new ones out of unreserved disks. With them all
-// else that it takes is reserved for it, so that it can come back to its data.
+// Finds an instance's existing persistent volumes in an offer, and creates new ones on unreserved disks.
 import type { Resource } from "../../../contract/types.ts";
 import type { PersistentVolumeInfo, ReadMode } from "../definitions/types.ts";
 import type { Instance, LocalVolume, RunSpec } from "../model.ts";
@@ -21,13 +20,13 @@ export function volumesOf({ kind, definition }: RunSpec): readonly WantedVolume[
         : [],
     );
   }
-  // Containers mount it from the sandbox of the pod.
+  // Containers mount the volume from the pod's sandbox.
   return (definition.volumes ?? []).flatMap((volume) =>
     "persistent" in volume ? [{ containerPath: volume.name, mode: "RW", info: volume.persistent }] : [],
   );
 }
 
-/** What is offered of the volumes; null if one of them is not. */
+/** Returns the offered resource for each volume, or null if any is missing. */
 export function findVolumes(
   volumes: readonly LocalVolume[],
   offered: readonly Resource[],
@@ -38,7 +37,7 @@ export function findVolumes(
   return found.every((resource) => resource !== undefined) ? found : null;
 }
 
-/** The disk for a new volume, not reserved yet; null if there is none that is large enough. */
+/** Takes an unreserved disk for a new volume. Returns null if none fits. */
 export function takeDisk(rest: Rest, info: PersistentVolumeInfo, constraints: Constraints): Resource | null {
   const { type = "root", size, maxSize = Number.POSITIVE_INFINITY } = info;
   const disks = rest.resources.filter((resource) => isDisk(resource, info, constraints));
@@ -47,7 +46,7 @@ export function takeDisk(rest: Rest, info: PersistentVolumeInfo, constraints: Co
     return there >= size && (type !== "mount" || there <= maxSize);
   });
   if (disk === undefined) return null;
-  // A mounted disk belongs to one volume.
+  // A MOUNT disk cannot be split.
   return rest.takeFrom(disk, type === "mount" ? (disk.scalar?.value ?? 0) : size);
 }
 
@@ -78,7 +77,7 @@ export function volumeOn(
   };
 }
 
-/** `shop_db#data#` and the instance's UUID. It names a folder. */
+/** For example, `shop_db#data#UUID`. The agent uses it as a directory name. */
 function persistenceIdOf({ id }: Instance, containerPath: string): string {
   const [path = "", uuid = ""] = id.split(".instance-");
   return [path, containerPath.replaceAll("/", "_"), uuid].join("#");

@@ -1,20 +1,20 @@
-// Where the instances of an app or a pod are, counted by what a constraint looks at. Each is counted once, however many more are
-// placed beside it.
+// Counts the instances of a run spec by constraint field. Counting is incremental, so placing many instances visits
+// each only once.
 import type { Instance, Place } from "../model.ts";
 
 export interface Neighbours {
-  /** Without the one that is asked about. Nothing changes in the list but that it grows. */
+  /** Excludes the instance being placed. The array must be append-only. */
   readonly instances: readonly Instance[];
-  /** Instances of older versions do not count: they will go, and those that come may stand where they are. */
+  /** Instances older than this version are not counted, so their replacements can run on the same agents. */
   readonly since: string;
 }
 
-/** By value; those without one are a group of their own. */
+/** Instance counts by field value. Instances without a value are counted under `undefined`. */
 export type Counts = ReadonlyMap<string | undefined, number>;
 
 interface Tally {
   readonly counts: Map<string | undefined, number>;
-  /** How many of the list are in it. */
+  /** Number of array elements counted so far. */
   seen: number;
 }
 
@@ -41,7 +41,7 @@ export class Whereabouts {
   }
 }
 
-/** Undefined where the agent has nothing of the kind. */
+/** Returns the agent's value for a constraint field, or undefined if it has none. */
 export function valueAt({ host, region, zone, attributes }: Place, field: string): string | undefined {
   switch (field) {
     case "hostname":

@@ -1,4 +1,5 @@
-// Health and readiness checks that the services make: real servers for what is asked, a virtual clock for when.
+// Health and readiness checks that the scheduler runs. Probes are tested against real servers, and scheduling with a
+// virtual clock.
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
@@ -28,7 +29,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test("an HTTP server is asked for its path, and its status counts", async () => {
+test("an HTTP probe requests the path and returns the status", async () => {
   const paths: string[] = [];
   const server = createServer((request, response) => {
     paths.push(request.url ?? "");
@@ -42,7 +43,7 @@ test("an HTTP server is asked for its path, and its status counts", async () => 
   expect(paths).toEqual(["/good", "/%C3%A9%20a%0D%0AX:%20y"]);
 });
 
-test("of TCP it counts that somebody listens", async () => {
+test("a TCP probe succeeds if the port accepts a connection", async () => {
   const server = createTcpServer((socket) => void socket.on("error", () => undefined));
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
@@ -57,7 +58,7 @@ const [up, down]: readonly Answer[] = [
   { kind: "none", why: "connection refused" },
 ];
 
-/** One instance of an app, its answers, and what the core is told. */
+/** A checker for one app instance, with scripted probe results and a record of its reports. */
 class Checked {
   readonly clock = new VirtualClock();
   readonly asked: Question[] = [];
@@ -131,7 +132,7 @@ const http = {
   maxConsecutiveFailures: 3,
 } as const;
 
-test("a task that starts is asked often until it is up, and then once in each interval", async () => {
+test("probes a starting task frequently until it passes, and then once per interval", async () => {
   const checked = new Checked({ healthChecks: [http] });
   checked.answer = down;
   await checked.clock.advance(1_000);
@@ -145,7 +146,7 @@ test("a task that starts is asked often until it is up, and then once in each in
   expect(checked.asked.length - before).toBe(10);
 });
 
-test("failures count after the grace period, and so many in a row end it", async () => {
+test("counts failures after the grace period, and kills the task at maxConsecutiveFailures", async () => {
   const checked = new Checked({ healthChecks: [http] });
   checked.answer = down;
   await checked.clock.advance(60_000);
@@ -159,7 +160,7 @@ test("failures count after the grace period, and so many in a row end it", async
   expect(checked.told[0]).toMatchObject({ isHealthy: false, cause: "connection refused" });
 });
 
-test("one that was up has no grace, also for the next active process; a good answer begins anew", async () => {
+test("the grace period ends with the first success, even across a failover, and a success resets the failure count", async () => {
   const health = { isHealthy: true, consecutiveFailures: 0, firstSuccess: 1 };
   const checked = new Checked({ healthChecks: [http] }, { health });
   checked.answer = down;
@@ -188,20 +189,20 @@ test("probes move to the agent's address once it is known, and failures are logg
   ]);
 });
 
-test("with ignoreHttp1xx such an answer says nothing", async () => {
+test("ignores 1xx responses with ignoreHttp1xx", async () => {
   const checked = new Checked({ healthChecks: [{ ...http, ignoreHttp1xx: true, gracePeriodSeconds: 0 }] });
   checked.answer = { kind: "status", status: 100 };
   await checked.clock.advance(60_000);
   expect(checked.told).toEqual([]);
 });
 
-test("checks of Mesos are left to its agents", async () => {
+test("leaves Mesos health checks to the agent", async () => {
   const checked = new Checked({ healthChecks: [{ ...http, protocol: "MESOS_HTTP" }] });
   await checked.clock.advance(60_000);
   expect(checked.asked).toEqual([]);
 });
 
-test("what does not run any more is not asked, and its next task anew", async () => {
+test("stops probing a terminated task and starts over for its replacement", async () => {
   const checked = new Checked({ healthChecks: [http] });
   await checked.clock.advance(1_000);
   checked.change({ condition: "Killing" });
@@ -216,7 +217,7 @@ test("what does not run any more is not asked, and its next task anew", async ()
   expect(checked.told.at(-1)).toMatchObject({ taskId: "t2", isHealthy: true });
 });
 
-test("readiness is asked for at the named port until it is there", async () => {
+test("probes the named port for readiness until the check passes", async () => {
   const portDefinitions = [{ port: 1 }, { port: 2, name: "api" }];
   const readinessChecks = [{ portName: "api", intervalSeconds: 5, httpStatusCodesForReady: [202] }];
   const checked = new Checked({ portDefinitions, readinessChecks }, { hostPorts: [31_000, 31_005] });

@@ -1,4 +1,4 @@
-// What the core keeps comes back from the store as it was.
+// The core's entries survive a round trip through the store.
 import { expect, test } from "vitest";
 import { type Kept, keyOf } from "../../../../src/frameworks/services/core/kept.ts";
 import { readEntries, textOf } from "../../../../src/frameworks/services/keeper/entries.ts";
@@ -53,7 +53,7 @@ const all: readonly Kept[] = [
   { kind: "delay", id: "/a/web@1", value: { specVersion: "v", ms: 1, until: 2 } },
 ];
 
-test("every kind of entry is read as it was written; other keys are passed over", async () => {
+test("reads back every kind of entry, and ignores other keys", async () => {
   const store = new MemoryStore();
   await store.change({ put: { lease: "{}", "secret/x": "no JSON" } });
   const { version = 0 } = (await store.get("lease")) ?? {};
@@ -63,13 +63,13 @@ test("every kind of entry is read as it was written; other keys are passed over"
   expect(sorted(read)).toEqual(sorted(all));
 });
 
-test("a definition that is gone is not taken for one that shall not run", () => {
+test("does not mistake a pruned version for a deleted run spec", () => {
   const entry: Kept = { kind: "deployment", id: "d", value: deployment };
   const [read] = readEntries([{ key: "deployment/d", value: textOf(entry) ?? "", version: 1 }]);
   expect(read?.kind === "deployment" && [...(read.value?.before.keys() ?? [])]).toEqual(["/new"]);
 });
 
-test("a deployment of ten thousand apps fits into one value of the store", () => {
+test("a deployment of ten thousand apps fits into one store value", () => {
   const ids = Array.from({ length: 10_000 }, (_, i) => `/shop/team-${i % 100}/service-${i}`);
   const large: Deployment = {
     ...deployment,
@@ -84,7 +84,7 @@ test("a deployment of ten thousand apps fits into one value of the store", () =>
   ]);
 });
 
-test("what is no JSON any more is named", () => {
+test("names the key of a corrupt entry", () => {
   expect(() => readEntries([{ key: "instance/x", value: "{", version: 1 }])).toThrow('"instance/x"');
 });
 

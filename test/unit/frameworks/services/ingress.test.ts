@@ -1,4 +1,4 @@
-// The way from a service's port to its instances, with real sockets.
+// The ingress proxy, with real sockets.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Duplex } from "node:stream";
@@ -17,7 +17,7 @@ afterEach(() => {
   for (const end of ends.splice(0)) end();
 });
 
-/** Answers with its name and what it was sent. */
+/** Starts a server that responds with its name and the request body. */
 async function instance(name: string): Promise<Target> {
   const server = createServer(async (request, response) => {
     let text = name;
@@ -33,7 +33,6 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** That nobody listens on. */
 async function freePort(): Promise<number> {
   const server = createServer();
   const port = await listening(server);
@@ -49,7 +48,7 @@ async function answer(port: number, body = ""): Promise<string> {
   }
 }
 
-test("a port leads to all instances in turn, past those that are gone, which are logged once", async () => {
+test("balances round-robin, skips dead instances and logs them once", async () => {
   const logged: object[] = [];
   const warn = (event: string, fields?: object) => void logged.push({ event, ...fields });
   const ingress = new Ingress(HOST, { ...silentTracer, warn });
@@ -64,7 +63,7 @@ test("a port leads to all instances in turn, past those that are gone, which are
   expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${gone.port}`, error }]);
 });
 
-test("whoever comes while no instance is there waits for the next one", async () => {
+test("holds a connection until an instance is available", async () => {
   const ingress = new Ingress(HOST, silentTracer);
   ends.push(() => ingress.close());
   const port = await freePort();
@@ -74,7 +73,7 @@ test("whoever comes while no instance is there waits for the next one", async ()
   expect(await waiting).toBe("a");
 });
 
-test("a client that is slow to take an answer gets it whole, though the instance has gone", async () => {
+test("a slow client receives the entire response after the instance has closed", async () => {
   const taken: string[] = [];
   let take = (): void => undefined;
   const client = new Duplex({
@@ -96,7 +95,7 @@ test("a client that is slow to take an answer gets it whole, though the instance
   expect(taken.join("")).toBe("firstlast");
 });
 
-test("with services that report no backends, the targets are the tasks that run and are healthy", () => {
+test("uses running, healthy tasks as targets if the leader reports no backends", () => {
   const task = (host: string, state: string, alive?: boolean) => ({
     ...{ host, state, ports: [31_000, 31_001] },
     ...(alive === undefined ? {} : { healthCheckResults: [{ alive }] }),

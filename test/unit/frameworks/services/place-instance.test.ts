@@ -1,4 +1,4 @@
-// Which offers an instance takes, in the order in which Marathon asks, and what it leaves of them.
+// Offer matching: the order of reject reasons, and the resources that remain.
 import { expect, test } from "vitest";
 import type { RejectReason } from "../../../../src/frameworks/services/model.ts";
 import type { OfferRest } from "../../../../src/frameworks/services/parts.ts";
@@ -51,11 +51,11 @@ const refusals: readonly (readonly [RejectReason, Parameters<typeof place>])[] =
   ["InsufficientCpus", [pod({ executorResources: { cpus: 3.95, mem: 32, disk: 10 } })]],
 ];
 
-test.each(refusals)("refused: %s", (reason, args) => {
+test.each(refusals)("rejects an offer with %s", (reason, args) => {
   expect(place(...args)).toEqual({ kind: "refused", reason });
 });
 
-test("what is asked for is taken to the last thousandth, and nothing else of the offer changes", () => {
+test("takes exactly the requested amounts and leaves the rest of the offer unchanged", () => {
   const { rest } = placed(app({ cpus: 0.1, mem: 32.5 }), offered([...PLAIN, scalar("bandwidth", 7)]));
   expect(rest.left).toEqual([
     scalar("cpus", 3.9),
@@ -66,7 +66,7 @@ test("what is asked for is taken to the last thousandth, and nothing else of the
   ]);
 });
 
-test("an offer takes instances until the first thing is used up, without an error that adds up", () => {
+test("fills an offer until one resource is exhausted, without accumulating rounding errors", () => {
   let rest: OfferRest = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
   const used: number[] = [];
   for (let count = 0; count < 10; count++) {
@@ -78,13 +78,13 @@ test("an offer takes instances until the first thing is used up, without an erro
   expect(new Set(used).size).toBe(10);
 });
 
-test("parts that are reserved for the role come first, then those for anybody", () => {
+test("prefers resources reserved for the role to unreserved ones", () => {
   const parts = [scalar("cpus", 1), scalar("cpus", 1, reserved), scalar("mem", 64)];
   const task = taskOf(app({ role: "prod", cpus: 1.5 }), offered(parts, toProd));
   expect(task.resources).toEqual([scalar("cpus", 1, reserved), scalar("cpus", 0.5), scalar("mem", 32)]);
 });
 
-test("what is reserved for other instances is theirs", () => {
+test("does not use resources reserved for other instances", () => {
   const labels = [
     { key: "marathon_framework_id", value: "f" },
     { key: "marathon_task_id", value: "other" },
@@ -94,7 +94,7 @@ test("what is reserved for other instances is theirs", () => {
   expect(place(app({ role: "prod" }), offered(parts, toProd))).toMatchObject({ reason: "InsufficientCpus" });
 });
 
-test("GPUs that are not needed are spared unless a label says otherwise", () => {
+test("avoids GPU agents for tasks without GPUs unless a label allows them", () => {
   const labels = { GPU_SCHEDULING_BEHAVIOR: "unrestricted" };
   expect(place(app({ labels }), offered([...PLAIN, scalar("gpus", 1)])).kind).toBe("placed");
   expect(taskOf(app({ gpus: 1 }), offered([...PLAIN, scalar("gpus", 1)])).resources).toContainEqual(
@@ -102,7 +102,7 @@ test("GPUs that are not needed are spared unless a label says otherwise", () => 
   );
 });
 
-test("the place says where the agent stands", () => {
+test("records the agent's location and attributes", () => {
   const domain = { fault_domain: { region: { name: "eu" }, zone: { name: "a" } } };
   const attributes = [
     { name: "cores", type: "SCALAR", scalar: { value: 1.5 } },
@@ -132,7 +132,7 @@ test("the place says where the agent stands", () => {
   });
 });
 
-test("a pod's executor and containers have their own parts", () => {
+test("allocates separate resources to a pod's executor and containers", () => {
   const placement = placed(pod());
   const [group] = placement.operations;
   expect(group?.launch_group?.executor.resources).toEqual([

@@ -1,4 +1,4 @@
-// Where an instance may be, by what is said of its agent and by where the others are.
+// Placement constraints, evaluated against the agent and the other instances.
 import { expect, test } from "vitest";
 import type {
   Constraint,
@@ -10,7 +10,7 @@ const domain = { fault_domain: { region: { name: "eu" }, zone: { name: "eu-1" } 
 const cores = { name: "cores", type: "SCALAR", scalar: { value: 8 } } as const;
 const offer = offered(PLAIN, { domain, attributes: [text("rack", "r1"), cores] });
 
-/** Others in these racks; "" is an agent without one. */
+/** Creates peers in these racks. "" stands for an agent without a rack. */
 function inRacks(...racks: readonly string[]) {
   return racks.map((rack, at) =>
     instance({
@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
   [["rack", "GROUP_BY", "3"], ["r2", "r3"], true],
 ];
 
-test.each(cases)("%j beside %j: %s", (constraint, racks, isMet) => {
+test.each(cases)("%j with peers in %j: %s", (constraint, racks, isMet) => {
   const neighbours = inRacks(...racks);
   const expected = isMet ? { kind: "placed" } : { reason: "UnfulfilledConstraint" };
   const [fieldName, operator, value] = constraint;
@@ -70,7 +70,7 @@ test.each(cases)("%j beside %j: %s", (constraint, racks, isMet) => {
   expect(place(spec, offer, { neighbours })).toMatchObject(expected);
 });
 
-test("instances of an older configuration are in nobody's way, those that were only scaled are", () => {
+test("ignores instances of an older configuration, but counts those from before a scaling", () => {
   const [old] = inRacks("r1");
   const spec = (lastConfigChangeAt: string) =>
     app({
@@ -83,7 +83,7 @@ test("instances of an older configuration are in nobody's way, those that were o
   expect(place(spec(VERSION), offer, { neighbours }).kind).toBe("refused");
 });
 
-test("agents in other regions than the master's are for those that ask for regions", () => {
+test("uses remote regions only for run specs with a region constraint", () => {
   const homeRegion = "us";
   expect(place(app(), offer, { homeRegion })).toMatchObject({ reason: "UnfulfilledConstraint" });
   expect(place(app(), offer, { homeRegion: "eu" }).kind).toBe("placed");

@@ -1,4 +1,4 @@
-// Ports as a task has them, as its variables tell them, and as load balancers and name servers find them.
+// Port allocation, port environment variables and DiscoveryInfo.
 import { expect, test } from "vitest";
 import type {
   App,
@@ -28,7 +28,7 @@ function mapped(
   return app({ networks, container: { ...more, portMappings } });
 }
 
-/** A thousand ports, with 31500 in the middle, and one more. */
+/** A range of a thousand ports with 31500 in the middle, plus port 80. */
 const offer = offered([...PLAIN.slice(0, 3), ports(31_000, 31_999), ports(80, 80)]);
 
 const cases: readonly (readonly [
@@ -39,7 +39,7 @@ const cases: readonly (readonly [
 ])[] = [
   ["none", app({ portDefinitions: [] }), [], {}],
   [
-    "any, whatever they are served at",
+    "dynamic host ports, regardless of the service ports",
     app({ portDefinitions: [{ port: 10_000, name: "web-ui" }, { port: 0 }] }),
     [31_500, 31_501],
     {
@@ -54,13 +54,13 @@ const cases: readonly (readonly [
     },
   ],
   [
-    "the ones that it requires",
+    "fixed host ports with requirePorts",
     app({ portDefinitions: [{ port: 80 }, { port: 31_500 }, { port: 0 }], requirePorts: true }),
     [80, 31_500, 31_501],
     { PORT: "80", PORT1: "31500", PORT_80: "80" },
   ],
   [
-    "published from a bridge",
+    "ports mapped on a bridge network",
     mapped(bridge, [
       { containerPort: 8080, name: "http" },
       { containerPort: 0, hostPort: 80 },
@@ -69,7 +69,7 @@ const cases: readonly (readonly [
     { PORT: "31500", PORT_8080: "31500", PORT_HTTP: "31500", PORT1: "80", PORT_80: "80" },
   ],
   [
-    "in another network, one of them published",
+    "a container network with one mapped port",
     mapped(overlay, [{ containerPort: 8080 }, { containerPort: 9090, hostPort: 0 }]),
     [0, 31_500],
     { PORT0: "8080", PORT1: "31500", PORT_8080: "8080", PORT_9090: "31500", PORT: "31500", PORTS: "31500" },
@@ -92,7 +92,7 @@ test.each(cases)("%s", (_, spec, hostPorts, variables) => {
   expect(counted.toSorted()).toEqual(hostPorts.filter((port) => port > 0).toSorted());
 });
 
-test("ports on the host are found with their names, protocols and labels", () => {
+test("advertises host ports with their names, protocols and labels", () => {
   const labels = { VIP_0: "/web:80" };
   const task = taskOf(app({ portDefinitions: [{ port: 0, name: "web", protocol: "udp,tcp", labels }, {}] }));
   const labelled = { labels: { labels: [{ key: "VIP_0", value: "/web:80" }] } };
@@ -109,7 +109,7 @@ test("ports on the host are found with their names, protocols and labels", () =>
   });
 });
 
-test("those of containers say in which network they are", () => {
+test("labels container ports with their network scope", () => {
   const scope = (...pairs: readonly (readonly [string, string])[]) => ({
     labels: { labels: pairs.map(([key, value]) => ({ key, value })) },
   });
@@ -120,7 +120,7 @@ test("those of containers say in which network they are", () => {
   ]);
 });
 
-test("mappings are in the networks of a MESOS container, and in docker's own for DOCKER", () => {
+test("puts port mappings into NetworkInfo for MESOS and into DockerInfo for DOCKER", () => {
   const mappings = [{ containerPort: 80, protocol: "udp,tcp" }, { containerPort: 0 }] as const;
   const port_mappings = [
     { host_port: 31_000, container_port: 80, protocol: "udp" },
@@ -138,14 +138,14 @@ test("mappings are in the networks of a MESOS container, and in docker's own for
   });
 });
 
-test("on the host's network nothing is mapped", () => {
+test("maps no ports on the host network", () => {
   const container = { type: "DOCKER", docker: { image: "nginx" } } as const;
   expect(taskOf(app({ portDefinitions: [{}], container })).container?.docker).not.toHaveProperty(
     "port_mappings",
   );
 });
 
-test("the containers of a pod share its network and know each other's endpoints", () => {
+test("a pod's containers share its network and receive each other's endpoints", () => {
   const resources = { cpus: 0.1, mem: 32 };
   const spec = pod({
     networks: bridge,

@@ -1,4 +1,4 @@
-// Offers, apps and pods for the tests of placement, each with as little in it as there can be.
+// Minimal offers, apps and pods for placement tests.
 import type { Attribute, Offer, Resource, TaskInfo } from "../../../../src/contract/types.ts";
 import type { AppDefinition, PodDefinition } from "../../../../src/frameworks/services/definitions/types.ts";
 import type { Instance, Place, RunSpec } from "../../../../src/frameworks/services/model.ts";
@@ -111,14 +111,14 @@ export function place(spec: RunSpec, rest = offered(), more: Partial<PlacementRe
   return newPlacement()(rest, request(spec, more));
 }
 
-/** @throws if it has no place */
+/** @throws if the offer is rejected */
 export function placed(...args: Parameters<typeof place>): Extract<Placement, { kind: "placed" }> {
   const placement = place(...args);
   if (placement.kind === "refused") throw new Error(placement.reason);
   return placement;
 }
 
-/** Its task, or those of the pod. */
+/** Returns the app's task, or all tasks of the pod. */
 export function tasksOf(placement: Placement): readonly TaskInfo[] {
   const operations = placement.kind === "placed" ? placement.operations : [];
   return operations.flatMap(
@@ -128,7 +128,7 @@ export function tasksOf(placement: Placement): readonly TaskInfo[] {
 
 export function taskOf(...args: Parameters<typeof place>): TaskInfo {
   const [task] = tasksOf(placed(...args));
-  if (task === undefined) throw new Error("nothing is launched");
+  if (task === undefined) throw new Error("no task was launched");
   return task;
 }
 

@@ -1,4 +1,4 @@
-// What of a definition stands where in Mesos' messages.
+// Translation of definitions into Mesos messages.
 import { expect, test } from "vitest";
 import type { TaskInfo } from "../../../../src/contract/types.ts";
 import type { AppDefinition, PodContainer } from "../../../../src/frameworks/services/definitions/types.ts";
@@ -19,11 +19,11 @@ const cases: readonly Case[] = [
     { command: { shell: false, value: "/bin/sleep", arguments: ["/bin/sleep", "5"] } },
   ],
   [
-    "words for an image",
+    "args for an image's entrypoint",
     { cmd: "", args: ["-v"], container: mesos },
     { command: { shell: false, arguments: ["-v"] } },
   ],
-  ["an image's own command", { cmd: "", container: docker }, { command: { shell: false } }],
+  ["an image's default command", { cmd: "", container: docker }, { command: { shell: false } }],
   ["a user", { user: "nobody" }, { command: { user: "nobody" } }],
   [
     "files",
@@ -36,12 +36,12 @@ const cases: readonly Case[] = [
   ],
   ["labels", { labels: { a: "b" } }, { labels: { labels: [{ key: "a", value: "b" }, handover("600")] } }],
   [
-    "its own time on an agent that is drained",
+    "a custom handover time",
     { labels: { TEPUI_HANDOVER_SECONDS: "5" } },
     { labels: { labels: [handover("5")] } },
   ],
   [
-    "no such time where it cannot go elsewhere",
+    "no handover time for a pinned instance",
     { labels: { TEPUI_EVERY_AGENT: "true" } },
     { labels: { labels: [{ key: "TEPUI_EVERY_AGENT", value: "true" }] } },
   ],
@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
   ],
   ["a terminal", { tty: true }, { container: { type: "MESOS", tty_info: {} } }],
   [
-    "a program that runs the command",
+    "a custom executor",
     { executor: "./it's", cmd: "x y" },
     { executor: { type: "CUSTOM", command: { value: "chmod ug+rx './it'\\''s' && exec './it'\\''s' x y" } } },
   ],
@@ -93,12 +93,12 @@ const cases: readonly Case[] = [
     },
   ],
   [
-    "docker in a network with a name",
+    "Docker on a named network",
     { container: docker, networks: [{ mode: "container", name: "blue" }] },
     { container: { docker: { network: "USER" }, network_infos: [{ name: "blue" }] } },
   ],
   [
-    "an image for Mesos, with all that is Linux'",
+    "a MESOS container with an image and Linux options",
     {
       container: {
         ...mesos,
@@ -128,7 +128,7 @@ test("a plain command has no container", () => {
   expect(taskOf(app({ container: { type: "MESOS" } }))).not.toHaveProperty("container");
 });
 
-test("Marathon's variables, over which an app's own win", () => {
+test("sets Marathon's variables, which an app's own override", () => {
   const labels = { "my-label": "v", long: "x".repeat(512) };
   const task = taskOf(app({ container: docker, labels, env: { HOST: "mine", A: "1" } }));
   expect(variablesOf(task)).toEqual({
@@ -147,7 +147,7 @@ test("Marathon's variables, over which an app's own win", () => {
   });
 });
 
-test("secrets go into variables, files and logins; one that there is none of is named", () => {
+test("passes secrets to variables, files and image pulls, and references a missing one by name", () => {
   const spec = app({
     secrets: { token: { source: "/shop/token" }, gone: { source: "/shop/gone" } },
     env: { TOKEN: { secret: "token" }, GONE: { secret: "gone" } },
@@ -181,7 +181,7 @@ const two = { portDefinitions: [{}, {}] };
 
 const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskInfo>])[] = [
   [
-    "a command, the first of those that agents make",
+    "a command, as the first Mesos health check",
     {
       healthChecks: [
         { protocol: "HTTP" },
@@ -192,17 +192,17 @@ const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskIn
     { health_check: { type: "COMMAND", command: { shell: true, value: "true" }, ...healthTimes } },
   ],
   [
-    "HTTPS at the second port",
+    "HTTPS on the second port",
     { ...two, healthChecks: [{ protocol: "MESOS_HTTPS", portIndex: 1, path: "/x", ipProtocol: "IPv6" }] },
     { health_check: { type: "HTTP", http: { port: 31_001, scheme: "https", path: "/x", protocol: "IPv6" } } },
   ],
   [
-    "TCP at a port by number, however often it fails",
+    "TCP on a fixed port, with unlimited failures",
     { ...two, healthChecks: [{ protocol: "MESOS_TCP", port: 99, maxConsecutiveFailures: 0 }] },
     { health_check: { type: "TCP", tcp: { port: 99 }, consecutive_failures: 4_294_967_295 } },
   ],
   [
-    "the port in the container",
+    "a container port",
     {
       networks: [{ mode: "container/bridge" }],
       container: { ...mesos, portMappings: [{ containerPort: 80 }] },
@@ -228,11 +228,11 @@ test.each(checks)("check: %s", (_, more, { health_check, check }) => {
   expect(task.check).toEqual(check);
 });
 
-test("HTTP and TCP checks of Marathon's own are no task's", () => {
+test("leaves Marathon's HTTP and TCP checks out of the TaskInfo", () => {
   expect(taskOf(app({ healthChecks: [{}, { protocol: "TCP" }] }))).not.toHaveProperty("health_check");
 });
 
-test("a pod's container has what it says, and Marathon's variables win", () => {
+test("builds a pod container's task, in which Marathon's variables take precedence", () => {
   const container: PodContainer = {
     name: "one",
     exec: { command: { argv: ["a", "b"] } },

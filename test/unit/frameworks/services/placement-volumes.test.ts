@@ -1,4 +1,4 @@
-// Persistent volumes: made with the first launch, found again by the next, given back at the end.
+// Persistent volumes are created on the first launch, reused on relaunch, and released at the end.
 import { expect, test } from "vitest";
 import type { Resource } from "../../../../src/contract/types.ts";
 import type { AppVolume } from "../../../../src/frameworks/services/definitions/types.ts";
@@ -44,7 +44,7 @@ function withVolume(persistent: object = { size: 100 }) {
   });
 }
 
-test("the first launch reserves all that the instance takes, and makes its volumes", () => {
+test("the first launch reserves all of the instance's resources and creates its volumes", () => {
   const placement = placed(withVolume(), offered(PLAIN, toDb), { principal: "p" });
   const parts = [scalar("cpus", 0.1, mine), scalar("mem", 32, mine), ports(31_000, 31_000, mine)];
   expect(placement.operations).toMatchObject([
@@ -55,7 +55,7 @@ test("the first launch reserves all that the instance takes, and makes its volum
   expect(placement.place.volumes).toEqual([{ persistenceId: VOLUME_ID, containerPath: "data" }]);
 });
 
-test("offers in the older form of reservations are answered in it", () => {
+test("uses the old reservation format if the offer does", () => {
   const plain = PLAIN.map((each) => ({ ...each, role: "*" }));
   const [reserve] = placed(withVolume(), offered(plain, toDb)).operations;
   expect(reserve?.reserve?.resources?.[0]).toEqual(
@@ -63,7 +63,7 @@ test("offers in the older form of reservations are answered in it", () => {
   );
 });
 
-test("it comes back to its volumes, with a port that stays and more memory than before", () => {
+test("relaunches on its volumes, with the same port and more memory", () => {
   const kept = [scalar("cpus", 0.1, mine), scalar("mem", 16, mine), ports(8_000, 8_000, mine), volume];
   const before = placed(withVolume(), offered(PLAIN, toDb));
   const again = placed(withVolume(), offered([...PLAIN, ...kept], toDb), {
@@ -93,8 +93,8 @@ const disks = [...PLAIN, scalar("disk", 500, onPath), scalar("disk", 800, mounte
 
 const cases: readonly (readonly [string, object, Resource | null])[] = [
   ["root", { size: 100 }, scalar("disk", 100)],
-  ["a part of a path", { type: "path", size: 100 }, scalar("disk", 100, onPath)],
-  ["a mount as a whole", { type: "mount", size: 100 }, scalar("disk", 800, mounted)],
+  ["part of a PATH disk", { type: "path", size: 100 }, scalar("disk", 100, onPath)],
+  ["an entire MOUNT disk", { type: "mount", size: 100 }, scalar("disk", 800, mounted)],
   ["a mount that is too large", { type: "mount", size: 100, maxSize: 700 }, null],
   [
     "a path by name",
@@ -114,7 +114,7 @@ test.each(cases)("disk for a volume: %s", (_, persistent, disk) => {
   }
 });
 
-test("a pod has its volumes at its executor, and its containers mount them from there", () => {
+test("a pod's volumes belong to its executor, and its containers mount them from there", () => {
   const resources = { cpus: 0.1, mem: 32 };
   const spec = pod({
     role: "db",
@@ -133,7 +133,7 @@ test("a pod has its volumes at its executor, and its containers mount them from 
   ]);
 });
 
-test("what was reserved for an instance that is gone is given back, and only that", () => {
+test("releases only the reservations of removed instances", () => {
   const others = { reservations: [{ type: "DYNAMIC", role: "db" }] } as const;
   const rest = offered([...PLAIN, scalar("cpus", 1, mine), volume, scalar("cpus", 2, others)]);
   expect(release(rest, (id) => id === ID)).toEqual({ operations: [], rest });

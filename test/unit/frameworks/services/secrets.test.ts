@@ -1,4 +1,4 @@
-// Secrets are those of the store, as they are now.
+// Secret lookups follow the current contents of the store.
 import { afterEach, expect, test } from "vitest";
 import { Secrets } from "../../../../src/frameworks/services/keeper/secrets.ts";
 import { nodeClock } from "../../../../src/host/node-clock.ts";
@@ -9,7 +9,7 @@ let secrets: Secrets | undefined;
 
 afterEach(() => secrets?.stop());
 
-test("they are found by their sources, with a slash before them or without, and follow every change", async () => {
+test("finds a secret with or without a leading slash, and tracks changes", async () => {
   const store = new MemoryStore();
   let isUpgraded = false;
   await store.change({ put: { "secret/shop/token": { value: "old", secret: true }, other: "x" } });
@@ -36,7 +36,7 @@ test("they are found by their sources, with a slash before them or without, and 
     .toEqual([undefined, undefined, "marathon/secret//new", undefined]);
 });
 
-test("who waits for them while no master answers does not keep the process from ending", async () => {
+test("can be stopped while it waits for an unavailable master", async () => {
   const store = new MemoryStore();
   store.watch = async function* () {
     yield* [];

@@ -1,4 +1,4 @@
-// `/v2/apps`: apps come, change, start anew and go.
+// Handlers that create, update, restart and delete apps under `/v2/apps`.
 import { err, ok } from "../../../../kernel/result.ts";
 import {
   type ChangeAppOptions,
@@ -30,7 +30,7 @@ export async function postApp(context: ApiContext, request: ApiRequest): Promise
   });
 }
 
-/** PUT makes it where there is none. */
+/** Handles PUT and PATCH. PUT creates a missing app. */
 export async function updateApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);
@@ -44,7 +44,7 @@ export async function updateApp(context: ApiContext, request: ApiRequest): Promi
   });
 }
 
-/** All of a list, or none. */
+/** Updates all listed apps atomically. */
 export async function updateApps(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);
@@ -73,7 +73,7 @@ export async function restartApp(context: ApiContext, request: ApiRequest): Prom
   return changed.error.kind === "unknown" ? unknown : refused(changed.error);
 }
 
-/** Ends the deployments that are in the way, unless it shall not. */
+/** `force` defaults to true. */
 export async function deleteApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const edit = ok(remove("app", idIn(request)));
   return await change(context, edit, deleteOptions(request, true), (kept) => deployed(kept));

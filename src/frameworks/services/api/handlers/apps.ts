@@ -1,4 +1,4 @@
-// `/v2/apps`, read.
+// Handlers that read apps under `/v2/apps`.
 import { absolutePath, appFilter } from "../../definitions/index.ts";
 import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { ApiContext } from "../context.ts";
@@ -19,7 +19,7 @@ export function listApps(context: ApiContext, { query }: ApiRequest): Reply {
   return shownApps(context, apps, appParts(query.getAll("embed"), LISTED), "apps");
 }
 
-/** `/v2/apps/group/*` are all within a group. */
+/** `/v2/apps/group/*` lists all apps in the group. */
 export function showAppOrApps(context: ApiContext, request: ApiRequest): Reply {
   const { wanted } = context.services.state();
   const parts = appParts(request.query.getAll("embed"), SHOWN);
@@ -42,7 +42,7 @@ export function shownApps(
   return rows(apps, (app) => viewer.show(app, parts), name);
 }
 
-/** What `group/*` names; null for the id of an app. */
+/** Returns the group of a `group/*` path, or null for an app id. */
 export function groupOfAll({ named }: ApiRequest): PathId | null {
   const group = /^((?:.+\/)?)\*$/.exec(named.id ?? "");
   return group === null ? null : absolutePath(`/${group[1]}`);

@@ -1,4 +1,4 @@
-// One way for all requests that change what shall run: refusals keep Marathon's status and words.
+// The common path of all requests that change the desired state.
 import type { Result } from "../../../../kernel/result.ts";
 import type { Edit, Refusal } from "../../definitions/index.ts";
 import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
@@ -12,15 +12,15 @@ import { type ApiRequest, flag } from "../request.ts";
 import { withSameVolumes } from "../volume-guard.ts";
 
 export interface Kept extends Changed {
-  /** The first of those that the request named. */
+  /** The first id in the request. */
   readonly id: PathId;
-  /** There was no such app, pod or group before. */
+  /** True if the app, pod or group did not exist before. */
   readonly isNew: boolean;
-  /** Before the core gave out versions and service ports. */
+  /** The desired state before the core assigned versions and service ports. */
   readonly asked: Wanted;
 }
 
-/** @param answer when the change is kept */
+/** @param respond builds the response after the change is persisted */
 export async function change(
   { services }: ApiContext,
   edit: Result<Edit, Refusal>,

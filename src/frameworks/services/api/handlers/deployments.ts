@@ -1,4 +1,4 @@
-// `/v2/deployments`: what is under way, and its end.
+// Handlers that list and cancel deployments under `/v2/deployments`.
 import type { ApiContext } from "../context.ts";
 import { deployed, nothingThere, type Reply, refused, rows } from "../reply.ts";
 import { type ApiRequest, flag } from "../request.ts";
@@ -9,7 +9,7 @@ export function listDeployments({ services }: ApiContext): Reply {
   return rows(state.deployments.values(), (deployment) => shownDeployment(state, deployment));
 }
 
-/** Back to what was before, by a deployment of its own; or no further, with everything as it is. */
+/** Starts a rollback deployment. With `force`, only stops the deployment. */
 export async function cancelDeployment({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
   const id = request.named.id ?? "";
   const force = flag(request, "force");

@@ -1,4 +1,4 @@
-// `/v2/groups`: the tree of what shall run, and changes to whole parts of it.
+// Handlers that read and change the group tree under `/v2/groups`.
 import { ok } from "../../../../kernel/result.ts";
 import { stepsBetween } from "../../core/dry-run.ts";
 import { changeGroup, createGroup, type Edit, patchGroup, remove } from "../../definitions/index.ts";
@@ -59,7 +59,7 @@ export async function postGroup(context: ApiContext, request: ApiRequest): Promi
   );
 }
 
-/** With `dryRun` it says what would be done, and does nothing. */
+/** With `dryRun`, returns the deployment steps and changes nothing. */
 export async function putGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);
@@ -78,7 +78,7 @@ function dryRun(context: ApiContext, edit: Edit): Reply {
     : refused(next.error);
 }
 
-/** Of what the group says of itself, and nothing in it. */
+/** Changes the group's own settings, not its contents. */
 export async function patchOneGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);

@@ -1,5 +1,5 @@
-// `/metrics` in Marathon's JSON, and `/metrics/prometheus`: the same numbers under the names that Marathon's users have in their
-// dashboards.
+// Serves `/metrics` as Marathon's JSON and `/metrics/prometheus` as text. Both use Marathon's metric names, so existing
+// dashboards work.
 import { Exposer } from "../../../../contract/metrics/exposition.ts";
 import { counter, type Family, gauge } from "../../../../contract/metrics/families.ts";
 import type { ApiContext } from "../context.ts";

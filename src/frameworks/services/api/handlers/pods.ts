@@ -1,4 +1,4 @@
-// `/v2/pods`.
+// Handlers for `/v2/pods`.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { changePod, createPod, remove, showPod } from "../../definitions/index.ts";
 import type { PodDefinition } from "../../definitions/types.ts";
@@ -23,7 +23,7 @@ import { change, deleteOptions, type Kept, podOf } from "./changing.ts";
 import { unknownTask } from "./tasks.ts";
 import { unknownPod } from "./versions.ts";
 
-/** HEAD: there are pods here. */
+/** Clients send HEAD to detect pod support. */
 export function hasPods(): Reply {
   return { status: 200, content: { kind: "text", type: "application/json", text: "" } };
 }
@@ -56,7 +56,7 @@ export async function postPod(context: ApiContext, request: ApiRequest): Promise
   });
 }
 
-/** Makes it where there is none. */
+/** Creates the pod if it does not exist. */
 export async function putPod(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);
@@ -126,7 +126,7 @@ function statusOf({ services, clock }: ApiContext, pod: PodDefinition): object {
   return shownPodStatus(view, pod, withoutEmptyPlacement(showPod(pod)));
 }
 
-/** Marathon leaves it out here, and shows it everywhere else. */
+/** Marathon omits an empty `placement` in pod statuses only. */
 function withoutEmptyPlacement(pod: Readonly<Record<string, unknown>>): object {
   const { placement, ...scheduling } = Object(pod.scheduling) as Readonly<Record<string, unknown>>;
   return Object.keys(Object(placement)).length > 0 ? pod : { ...pod, scheduling };

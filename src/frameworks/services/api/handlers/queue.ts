@@ -1,4 +1,4 @@
-// `/v2/queue`: what waits for offers, and the delay after failures.
+// Handlers for `/v2/queue`: the launch queue and backoff resets.
 import type { ApiContext } from "../context.ts";
 import { json, nothingThere, type Reply } from "../reply.ts";
 import { type ApiRequest, idIn } from "../request.ts";

@@ -49,14 +49,14 @@ export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<
   );
 }
 
-/** @param action gets the keys that hold the secret now: `store put` may have written it with a leading slash */
+/** @param action receives all keys that hold the secret, since `store put` may have written one with a leading slash */
 async function changing(
   context: ApiContext,
   name: string,
   action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
 ): Promise<Reply> {
   if (context.rights?.mayChange(`/${name}`) === false)
-    return message(403, `Not allowed here (change_services /${name})`);
+    return message(403, `Permission denied (change_services /${name})`);
   return await withStore(context, async (store) => {
     const { entries } = await store.list(SECRET_PREFIX);
     return await action(
@@ -79,7 +79,7 @@ async function change(store: KeyStore, wanted: StoreChange, name: string): Promi
     : message(409, "The secret has changed");
 }
 
-/** The masters' rejection, such as that of a missing store key, goes to the client. */
+/** Forwards errors from the masters, such as a missing store encryption key, to the client. */
 async function withStore(
   { secretStore }: ApiContext,
   action: (store: KeyStore) => Promise<Reply>,
@@ -97,7 +97,7 @@ function nameOf({ key }: StoreEntry): string {
   return secretNameOf(key.slice(SECRET_PREFIX.length));
 }
 
-/** A parser's error message would quote the body. */
+/** Drops the parser's error, whose message would quote the secret. */
 function valueIn({ body }: ApiRequest): string | null {
   try {
     const { value } = JSON.parse(Buffer.from(body).toString("utf8")) as { readonly value?: unknown };

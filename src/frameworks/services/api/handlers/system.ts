@@ -1,19 +1,19 @@
-// What the services say of themselves: ping, info, leader, plugins, logging.
+// Handlers for the server itself: info, leader, plugins and logging.
 import type { ApiContext } from "../context.ts";
 import { invalidJson, json, message, type Reply, refused } from "../reply.ts";
 import { type ApiRequest, bodyOf } from "../request.ts";
 
-/** Of the newest Marathon, whose API this is. */
+/** The Marathon release whose API is implemented. */
 const MARATHON_VERSION = "1.11.26";
 const LOGGER = "tepui.services";
 const LEVELS = ["trace", "debug", "info", "warn", "error"];
 const SECOND_MS = 1_000;
-/** As long as timers can wait: what was set without a time holds until the process ends. */
+/** The longest timer delay. A log level without a duration lasts this long. */
 const FOREVER_MS = 2 ** 31 - 1;
-const WELCOME = `These are Tepui's services: Marathon's REST API.
+const WELCOME = `Tepui services: a Marathon-compatible REST API.
 
-What runs, as JSON:    curl ORIGIN/v2/apps
-The same for people:   tepui service ls
+List apps as JSON:     curl ORIGIN/v2/apps
+List apps as a table:  tepui service ls
 `;
 
 export function welcome(_context: ApiContext, { origin }: ApiRequest): Reply {
@@ -28,7 +28,7 @@ export function showLeader({ about }: ApiContext): Reply {
 }
 
 export function endLeadership({ abdicate }: ApiContext): Reply {
-  // After the answer, which would else be lost.
+  // Deferred so that the response is sent first.
   setImmediate(abdicate);
   return message(200, "Leadership abdicated");
 }
@@ -41,7 +41,7 @@ export function listLoggers({ verbosity }: ApiContext): Reply {
   return json({ [LOGGER]: verbosity.level() > 0 ? "DEBUG" : "INFO" });
 }
 
-/** There is one log: its level is the same for all loggers. */
+/** All logger names share one level. */
 export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Reply {
   const body = bodyOf(request);
   if (!body.ok) return refused(body.error);
@@ -66,7 +66,7 @@ export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Rep
   });
 }
 
-/** In the form that Marathon's clients read; there is no ZooKeeper, and so nothing to say of one. */
+/** Uses Marathon's format. The ZooKeeper fields are placeholders for clients that require them. */
 export function showInfo({ services, settings, about }: ApiContext): Reply {
   const [hostname = "", port = ""] = splitAddress(about.address);
   const { frameworkId } = services.state();

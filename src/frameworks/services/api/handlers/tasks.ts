@@ -1,4 +1,4 @@
-// Tasks of apps: all, those of one app or group, and their end.
+// Handlers that list and kill the tasks of apps.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Condition, Instance, ServicesState } from "../../model.ts";
@@ -44,7 +44,7 @@ export function tasksOfApp({ services }: ApiContext, request: ApiRequest): Reply
   return json({ tasks: apps.flatMap(({ id }) => shownTasksOf(state, id)) });
 }
 
-/** Those on one host, if it is named. */
+/** `host` restricts the kill to one host. */
 export async function killTasksOfApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const options = killOptionsIn(request);
   if (!options.ok) return options.error;
@@ -84,7 +84,7 @@ export async function killTasks(context: ApiContext, request: ApiRequest): Promi
   return await kill(context, ofApps, options.value, (tasks) => json({ tasks }));
 }
 
-/** Of their instances. */
+/** Parses the task ids in the body and returns their instance ids. */
 function taskIdsIn(request: ApiRequest): Result<readonly string[], Reply> {
   const body = bodyOf(request);
   if (!body.ok) return err(refused(body.error));
@@ -113,7 +113,10 @@ function killOptionsIn(request: ApiRequest): Result<KillOptions, Reply> {
     : ok(options);
 }
 
-/** @param answer gets the tasks as they were; where the number is lowered too, the answer is a deployment's */
+/**
+ * @param respond receives the tasks as they were before the kill; not called with `scale`, which responds with a
+ * deployment
+ */
 async function kill(
   { services, clock }: ApiContext,
   instances: readonly Instance[],

@@ -1,4 +1,4 @@
-// What apps and pods were before.
+// Handlers for the version history of apps and pods.
 import { showApp, showPod } from "../../definitions/index.ts";
 import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
@@ -51,7 +51,7 @@ export function unknownPod(id: string): Reply {
   return nothingThere(`Pod '${id}' does not exist`);
 }
 
-/** In the form in which versions are kept; null for what is no time. */
+/** Normalizes the version in the path. Returns null if it is not a timestamp. */
 export function versionIn({ named }: ApiRequest): string | null {
   const time = Date.parse(named.version ?? "");
   return Number.isNaN(time) ? null : new Date(time).toISOString();

@@ -16,7 +16,7 @@ export interface VolumeView {
   readonly size: number | undefined;
   readonly agentId: string;
   readonly host: string;
-  /** `retained`: its service was deleted or scaled down. */
+  /** `retained` means that its service was deleted or scaled down. */
   readonly state: "in use" | "retained";
 }
 

@@ -1,4 +1,4 @@
-// Apps with what clients want to know of them besides: `embed` says what.
+// Renders apps with the additional fields that `embed` selects.
 import { showApp } from "../../definitions/index.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { ServicesState } from "../../model.ts";
@@ -16,7 +16,7 @@ export type AppPart =
   | "lastTaskFailure"
   | "taskStats";
 
-/** `failures` is the older name of three. */
+/** `failures` is a deprecated alias for three parts. */
 const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
   tasks: ["tasks", "deployments"],
   failures: ["tasks", "lastTaskFailure", "deployments"],
@@ -28,13 +28,13 @@ const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
   taskStats: ["taskStats"],
 };
 
-/** What is unknown counts for nothing, as in Marathon. */
+/** Unknown values are ignored, as in Marathon. */
 export function appParts(embeds: readonly string[], always: readonly AppPart[] = []): ReadonlySet<AppPart> {
   const named = embeds.flatMap((embed) => PARTS[embed.replace(/^(group\.apps|apps|app)\./, "")] ?? []);
   return new Set([...always, ...named]);
 }
 
-/** Of one moment: many apps are shown by one. */
+/** Renders many apps from one state snapshot, and shares derived data between them. */
 export class AppViewer {
   readonly #state: ServicesState;
   readonly #nowMs: number;
@@ -72,7 +72,7 @@ export class AppViewer {
     return (this.#deployments.get(id) ?? []).map((deploymentId) => ({ id: deploymentId }));
   }
 
-  /** Readiness counts while something is deployed. */
+  /** Readiness results are reported only during a deployment. */
   #readiness(app: AppDefinition): readonly object[] {
     return this.#deploymentsOf(app).length === 0 ? [] : readinessOf(this.#state, app.id);
   }

@@ -15,7 +15,9 @@ export function backendsOf(state: ServicesState, app: AppDefinition): readonly B
   return instancesOf(state, app.id).flatMap((instance) => backendsOfInstance(state, instance));
 }
 
-/** Uses the instance's own version: during an update the app's checks and the order of its ports may differ from it. */
+/**
+ * Uses the instance's own version, because during a rolling update its checks and port order may differ from the app's.
+ */
 function backendsOfInstance(state: ServicesState, instance: Instance): readonly Backend[] {
   const spec = specOf(state, instance);
   const { place } = instance;

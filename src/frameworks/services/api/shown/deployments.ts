@@ -1,4 +1,4 @@
-// Deployments that are under way.
+// Renders running deployments.
 import type { PathId } from "../../definitions/types.ts";
 import type { Deployment, DeploymentAction, ServicesState } from "../../model.ts";
 import { instancesOf } from "./specs.ts";
@@ -25,7 +25,7 @@ export function shownSteps(steps: Deployment["steps"]): readonly object[] {
   return steps.map((actions) => ({ actions: actions.map(shownAction) }));
 }
 
-/** By app or pod: the ids of those that touch it. */
+/** Returns the ids of the deployments that affect each run spec. */
 export function deploymentsBySpec({ deployments }: ServicesState): ReadonlyMap<PathId, readonly string[]> {
   const bySpec = new Map<PathId, string[]>();
   for (const { id, steps } of deployments.values()) {
@@ -34,7 +34,7 @@ export function deploymentsBySpec({ deployments }: ServicesState): ReadonlyMap<P
   return bySpec;
 }
 
-/** Of the instances that a deployment has started, once they run. */
+/** Returns the readiness check results of the run spec's started tasks. */
 export function readinessOf(state: ServicesState, specId: PathId): readonly object[] {
   const spec = state.wanted.specs.get(specId);
   const [check] = spec?.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];

@@ -1,4 +1,4 @@
-// Groups with what is in them: `embed` says what of it is shown.
+// Renders groups with the contents that `embed` selects.
 
 import { isTopLevel, ROOT } from "../../definitions/paths.ts";
 import type { PathId } from "../../definitions/types.ts";
@@ -24,14 +24,14 @@ export function groupParts(embeds: readonly string[]): Pick<GroupView, "parts" |
   return { parts: new Set(named), appParts: appParts(ofApps) };
 }
 
-/** As JSON, piece by piece: it may be the whole tree with all its tasks. */
+/** Yields JSON incrementally, because the result can be the entire tree with all its tasks. */
 export function* shownGroup(view: GroupView, id: PathId): Iterable<string> {
   const { wanted, parts } = view;
   const { groups, apps, pods } = treeOf(wanted).in(id);
   const group = wanted.groups.get(id);
   const itself = {
     dependencies: group?.dependencies ?? [],
-    // A change anywhere makes a new version of the whole tree.
+    // As in Marathon, every group reports the root group's version.
     version: wanted.groups.get(ROOT)?.version,
     ...(isTopLevel(id) ? { enforceRole: group?.enforceRole ?? false } : {}),
   };

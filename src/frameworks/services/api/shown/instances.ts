@@ -1,4 +1,4 @@
-// Instances of pods, as the answer to a kill shows them.
+// Renders pod instances for the response to a kill request.
 
 import { maxOf } from "../../../../kernel/lists.ts";
 import type { UnreachableStrategy } from "../../definitions/types.ts";

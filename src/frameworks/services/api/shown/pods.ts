@@ -1,4 +1,4 @@
-// How pods do: `/v2/pods/ID::status`, and pods within groups.
+// Renders pod statuses, for `/v2/pods/ID::status` and for pods in groups.
 
 import { maxOf } from "../../../../kernel/lists.ts";
 import { showPod } from "../../definitions/index.ts";
@@ -14,7 +14,7 @@ import { timeText } from "../time-text.ts";
 import { instancesOf, specOf } from "./specs.ts";
 import { isActiveTask, optionalTime, roleOf, shownVolumes, taskStateOf } from "./tasks.ts";
 
-/** Of the executor that every pod has beside its containers, if it says nothing else. */
+/** Default resources of a pod's executor. */
 const EXECUTOR: Required<Resources> = { cpus: 0.1, mem: 32, disk: 10, gpus: 0 };
 const NOTHING_YET: ReadonlySet<string> = new Set(["TASK_STAGING", "TASK_STARTING"]);
 
@@ -35,7 +35,7 @@ export interface PodView {
   readonly nowMs: number;
 }
 
-/** @param spec how its definition is shown */
+/** @param spec the rendered definition */
 export function shownPodStatus(
   { state, nowMs }: PodView,
   pod: PodDefinition,
@@ -189,7 +189,7 @@ function networksOf({ tasks }: Instance, pod: PodDefinition | undefined): readon
   ];
 }
 
-/** Of the newest failure, as long as its instance shows the task that failed. */
+/** Reports only the latest failure, and only while its instance still lists the failed task. */
 function terminationsOf(instances: readonly Instance[], failure: TaskFailure): readonly object[] {
   for (const { id, tasks } of instances) {
     const task = Object.values(tasks).find((each) => each.id === failure.taskId);

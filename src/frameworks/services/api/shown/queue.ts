@@ -1,4 +1,4 @@
-// Instances that wait for an offer, and why the offers so far did not do.
+// Renders the launch queue, with the reasons why offers were declined.
 import type { Attribute, Resource } from "../../../../contract/types.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { REASONS } from "../../core/offer-tally.ts";

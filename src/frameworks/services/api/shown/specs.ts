@@ -1,19 +1,19 @@
-// What of a definition other answers repeat.
+// Lookups of run specs and instances that several renderers share.
 import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
-/** As it was when the instance was started; as it is now, if that is forgotten. */
+/** Returns the instance's version of the run spec, or the current one if that version was pruned. */
 export function specOf({ versions, wanted }: ServicesState, instance: Instance): RunSpec | undefined {
   const { specId, specVersion } = instance;
   return versions.get(specId)?.get(specVersion) ?? wanted.specs.get(specId);
 }
 
-/** Instances are in the order in which they were made. */
+/** In creation order. */
 export function instancesOf({ instances, instancesOf }: ServicesState, specId: PathId): readonly Instance[] {
   return [...(instancesOf.get(specId) ?? [])].flatMap((id) => instances.get(id) ?? []);
 }
 
-/** Ports at which load balancers offer the app. */
+/** The ports on which load balancers expose the app. */
 export function servicePortsOf({ container, portDefinitions = [] }: AppDefinition): readonly number[] {
   const { portMappings } = container ?? {};
   return portMappings === undefined

@@ -1,11 +1,11 @@
-// How an app's tasks do, counted: for each app, and with `taskStats` also by version.
+// Task counts per app, and the per-version statistics of `embed=taskStats`.
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { InstanceTask, ServicesState } from "../../model.ts";
 
 const SECOND_MS = 1_000;
 
 interface Counted {
-  /** Of its app. */
+  /** The app version that the task runs. */
   readonly version: string;
   readonly task: InstanceTask;
 }
@@ -21,7 +21,7 @@ export function taskCountsOf(state: ServicesState, appId: string): TaskCounts {
   return countsOf(countedOf(state, appId));
 }
 
-/** A part is left out where there are no tasks of that kind. */
+/** Categories without tasks are omitted. */
 export function taskStatsOf(
   state: ServicesState,
   { id, version, versionInfo }: AppDefinition,
@@ -53,7 +53,7 @@ function countedOf({ instances, instancesOf }: ServicesState, appId: string): re
   return counted;
 }
 
-/** In one pass: lists of apps count the tasks of all. */
+/** Uses a single pass, because an app list counts the tasks of all apps. */
 function countsOf(counted: readonly Counted[]): TaskCounts {
   const counts = { staged: 0, running: 0, healthy: 0, unhealthy: 0 };
   for (const { task } of counted) {

@@ -1,9 +1,9 @@
-// Tasks of apps, as Marathon lists them.
+// Renders app tasks in Marathon's format.
 import type { Condition, Health, Instance, InstanceTask, ServicesState, TaskFailure } from "../../model.ts";
 import { timeText } from "../time-text.ts";
 import { instancesOf, specOf } from "./specs.ts";
 
-/** Those that have ended or were given up show nothing of how they ran. */
+/** Tasks in other states are rendered without ports, times and version. */
 const ACTIVE: ReadonlySet<string> = new Set([
   "TASK_STAGING",
   "TASK_STARTING",
@@ -13,7 +13,7 @@ const ACTIVE: ReadonlySet<string> = new Set([
 ]);
 const LAUNCHING: ReadonlySet<Condition> = new Set(["Scheduled", "Provisioned"]);
 
-/** Instances never change, and load balancers ask for all of them again and again. */
+/** Instances are immutable and load balancers poll all of them, so their rendering is cached. */
 const shown: WeakMap<Instance, readonly object[]> = new WeakMap();
 
 export function shownTasks(state: ServicesState, instance: Instance): readonly object[] {
@@ -81,7 +81,7 @@ export function optionalTime(wallMs: number | undefined): string | undefined {
   return wallMs === undefined ? undefined : timeText(wallMs);
 }
 
-/** Nothing before the first result; then one for each check. */
+/** Empty before the first result, and afterwards one entry per check. */
 function resultsOf({ checks, health }: InstanceTask): readonly Health[] {
   if (checks === undefined) return health === undefined ? [] : [health];
   return checks.map((each) => each ?? { isHealthy: false, consecutiveFailures: 0 });

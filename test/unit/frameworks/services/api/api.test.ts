@@ -1,4 +1,5 @@
-// What holds for every request, over real sockets: paths and methods, types, limits, callers, and processes that are not active.
+// Behavior common to all requests, over real sockets: routing, media types, limits, authorization and proxying to the
+// leader.
 import { afterEach, expect, it } from "vitest";
 import type { AskMasters } from "../../../../../src/frameworks/services/api/access.ts";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
@@ -38,8 +39,13 @@ async function active(state = stateOf([app("/web")], [running("/web", 1)])) {
 
 it.each<[string, Asked, number, string?]>([
   ["an unknown path", { path: "/v2/nothing" }, 500, "URI not found"],
-  ["a method that a path does not take", { method: "DELETE", path: "/v2/apps" }, 405, "Method Not Allowed"],
-  ["a type that nobody has", { path: "/v2/apps", headers: { Accept: "image/png" } }, 406, "Not Acceptable"],
+  ["an unsupported method", { method: "DELETE", path: "/v2/apps" }, 405, "Method Not Allowed"],
+  [
+    "an unsupported Accept type",
+    { path: "/v2/apps", headers: { Accept: "image/png" } },
+    406,
+    "Not Acceptable",
+  ],
   ["tasks as text", { path: "/v2/tasks", headers: { Accept: "text/plain" } }, 406, "Not Acceptable"],
   [
     "a form",
@@ -52,24 +58,24 @@ it.each<[string, Asked, number, string?]>([
     415,
     "Unsupported Media Type",
   ],
-  ["a path that is not well encoded", { path: "/v2/apps/%zz" }, 400],
-  ["an app that is not there", { path: "/v2/apps/none" }, 404, "App '/none' does not exist"],
-  ["a slash too many", { path: "/v2/apps//web/" }, 200],
-  ["only the head", { method: "HEAD", path: "/v2/apps/web" }, 200],
-])("answers %s as Marathon does", async (_, asked, status, message) => {
+  ["invalid percent-encoding", { path: "/v2/apps/%zz" }, 400],
+  ["an unknown app", { path: "/v2/apps/none" }, 404, "App '/none' does not exist"],
+  ["extra slashes", { path: "/v2/apps//web/" }, 200],
+  ["a HEAD request", { method: "HEAD", path: "/v2/apps/web" }, 200],
+])("responds to %s as Marathon does", async (_, asked, status, message) => {
   const { port } = await active();
   const answer = await ask(port, asked);
   expect(answer.status).toBe(status);
   if (message !== undefined) expect(JSON.parse(answer.text).message).toBe(message);
 });
 
-it("shows the ports that a task has on its host, not those of its container", async () => {
+it("reports a task's host ports, not its container ports", async () => {
   const { port } = await active();
   const { text } = await ask(port, { path: "/v2/tasks" });
   expect(JSON.parse(text).tasks[0].ports).toEqual([31_046]);
 });
 
-it("says what a path takes", async () => {
+it("lists the allowed methods of a path", async () => {
   const { port } = await active();
   const { status, headers } = await ask(port, { method: "OPTIONS", path: "/v2/apps" });
   expect([status, headers.allow?.split(",").sort()]).toEqual([
@@ -78,21 +84,21 @@ it("says what a path takes", async () => {
   ]);
 });
 
-it("refuses a body that is too long, by the limit's name", async () => {
+it("rejects an oversized body and names the limit", async () => {
   const { port } = await active();
   const body = Buffer.alloc(16 * 1024 * 1024 + 1, " ");
   const answer = await ask(port, { method: "POST", path: "/v2/apps", body });
   expect([answer.status, answer.text]).toEqual([413, expect.stringContaining("SERVICES_BODY_BYTES_MAX")]);
 });
 
-it("refuses what is nested too deep, by the limit's name", async () => {
+it("rejects JSON that is nested too deeply and names the limit", async () => {
   const { port } = await active();
   const body = `${"[".repeat(101)}${"]".repeat(101)}`;
   const answer = await ask(port, { method: "POST", path: "/v2/apps", body });
   expect([answer.status, answer.text]).toEqual([400, expect.stringContaining("BODY_DEPTH_MAX")]);
 });
 
-it("passes requests on to the active process, and answers pings itself", async () => {
+it("a standby proxies requests to the leader but handles /ping itself", async () => {
   const { port, turn } = await active();
   const other = await listen(new Turn({ address: `127.0.0.1:${port}` }));
   const here = await ask(port, { path: "/v2/apps/web" });
@@ -102,18 +108,18 @@ it("passes requests on to the active process, and answers pings itself", async (
   expect((await ask(await listen(new Turn({})), { path: "/ping" })).text).toBe("pong");
 });
 
-it("waits for the next active process", async () => {
+it("holds a request until a leader is elected", async () => {
   const services = new StandIn(stateOf([app("/web")]));
   const turn = new Turn({});
   const port = await listen(turn);
   const answer = ask(port, { path: "/v2/apps/web" });
-  // The request is there when a later one is answered.
+  // Once a later request has a response, the first one has arrived.
   await ask(port, { path: "/ping" });
   turn.leader = { services, address: `127.0.0.1:${port}` };
   expect((await answer).status).toBe(200);
 });
 
-it("refuses a definition that is too long to be kept, and changes nothing", async () => {
+it("rejects a definition that is too large to store, and changes nothing", async () => {
   const services = new StandIn(stateOf([app("/web")]));
   const port = await listen(new Turn({ services }));
   const body = JSON.stringify({ id: "/big", cmd: "true", env: { A: "x".repeat(DEFINITION_CHARACTERS_MAX) } });
@@ -123,7 +129,7 @@ it("refuses a definition that is too long to be kept, and changes nothing", asyn
   expect(services.state().wanted.specs.size).toBe(1);
 });
 
-it("lets callers do what the masters say that they may", async () => {
+it("enforces the masters' authorization verdicts", async () => {
   const services = new StandIn(stateOf([app("/web")]));
   const port = await listen(new Turn({ services }), async ({ authorization }, [permission]) => {
     if (authorization === undefined) return { status: 401, isAllowed: false, reason: "say who you are" };
@@ -140,7 +146,7 @@ it("lets callers do what the masters say that they may", async () => {
   expect(services.state().wanted.specs.size).toBe(1);
 });
 
-it("lets callers do to single services what ACLs say by their paths", async () => {
+it("enforces per-path ACL rules on services", async () => {
   const services = new StandIn(stateOf([app("/shop/web"), app("/shop/db"), app("/bank")]));
   const own = { isAllowed: true, paths: ["/shop/%"] };
   const port = await listen(new Turn({ services }), async (_, [permission = ""]) => {
@@ -175,7 +181,7 @@ it("lets callers do to single services what ACLs say by their paths", async () =
   ]);
 });
 
-it("shows an empty root to callers who may see none of what runs, and lets them begin there", async () => {
+it("returns an empty root group to a client that may view no existing service, and lets it deploy", async () => {
   const port = await listen(
     new Turn({ services: new StandIn(stateOf([app("/bank")])) }),
     async (_, [permission]) => ({
@@ -190,7 +196,7 @@ it("shows an empty root to callers who may see none of what runs, and lets them 
   expect((await ask(port, { method: "POST", path: "/v2/apps", headers, body })).status).toBe(201);
 });
 
-it("changes no group that a caller has no right to, beside an app that it has one to", async () => {
+it("rejects a change to a forbidden group even if the request also changes an allowed app", async () => {
   const services = new StandIn(stateOf([app("/shop/web"), app("/bank")]));
   const port = await listen(new Turn({ services }), async (_, [permission]) => ({
     ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
@@ -206,7 +212,7 @@ it("changes no group that a caller has no right to, beside an app that it has on
   expect([...services.state().wanted.groups.keys()].sort()).toEqual(["/", "/shop"]);
 });
 
-it("lets callers have groups without apps where they have a right to what is in them", async () => {
+it("allows an empty group if the client may change the paths inside it", async () => {
   const services = new StandIn(stateOf([app("/shop/web")]));
   const port = await listen(new Turn({ services }), async (_, [permission]) => ({
     ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
@@ -221,7 +227,7 @@ it("lets callers have groups without apps where they have a right to what is in 
   expect([...services.state().wanted.groups.keys()].sort()).toEqual(["/", "/shop"]);
 });
 
-it("lets nobody in while the masters do not say what holds for single services", async () => {
+it("rejects all requests while the per-path rules cannot be fetched", async () => {
   const services = new StandIn(stateOf([app("/web")]));
   let status = 429;
   const port = await listen(new Turn({ services }), async (_, [permission]) =>
@@ -231,7 +237,7 @@ it("lets nobody in while the masters do not say what holds for single services",
   );
   const remove = async () => (await ask(port, { method: "DELETE", path: "/v2/apps/web" })).status;
   expect(await remove()).toBe(503);
-  // An older master knows no such rules.
+  // An older master has no per-path rules.
   status = 400;
   expect(await remove()).toBe(200);
 });

@@ -28,7 +28,7 @@ async function listen(): Promise<number> {
   return (await api.listen("127.0.0.1", 0)).port;
 }
 
-/** What comes until the text has so many events; null when the stream has ended. */
+/** Yields the text that arrives on the event stream. */
 async function* eventsAt(port: number, query = ""): AsyncGenerator<string> {
   const headers = { Accept: "text/event-stream" };
   const sent = request({ host: "127.0.0.1", port, path: `/v2/events${query}`, headers, agent: false }).end();
@@ -44,7 +44,7 @@ async function* eventsAt(port: number, query = ""): AsyncGenerator<string> {
 
 const happened = (eventType: string) => ({ eventType, timestamp: VERSION, id: "d" });
 
-it("tells what happens, one JSON a line, until this process is no longer the active one", async () => {
+it("streams one JSON event per line until the process loses leadership", async () => {
   const events = eventsAt(await listen());
   expect((await events.next()).value).toMatch(
     /^event: event_stream_attached\r\ndata: \{"remoteAddress":"127.0.0.1","eventType":"event_stream_attached","timestamp":"[^"]+"\}$/,
@@ -57,7 +57,7 @@ it("tells what happens, one JSON a line, until this process is no longer the act
   expect((await events.next()).done).toBe(true);
 });
 
-it("leaves out what nobody has asked for", async () => {
+it("sends only the requested event types", async () => {
   const port = await listen();
   const events = eventsAt(port, "?event_type=deployment_failed&event_type=deployment_success");
   const next = events.next();
@@ -67,7 +67,7 @@ it("leaves out what nobody has asked for", async () => {
   expect((await next).value).toContain("event: deployment_success");
 });
 
-it("is no JSON", async () => {
+it("rejects a client that accepts only JSON", async () => {
   const answer = await ask(await listen(), { path: "/v2/events", headers: { Accept: "application/json" } });
   expect([answer.status, answer.text]).toEqual([405, ""]);
 });

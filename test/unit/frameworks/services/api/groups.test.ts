@@ -1,4 +1,4 @@
-// `/v2/groups`, over a real socket: the tree with what is in it, written piece by piece.
+// `/v2/groups` over a real socket, including incremental rendering of the tree.
 import { expect, it } from "vitest";
 import { createServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
@@ -7,7 +7,7 @@ import { silentTracer } from "../../../../../src/kernel/ports.ts";
 import { ask } from "../../../api/support/client.ts";
 import { app, pod, running, StandIn, stateOf, Turn } from "./stand-in.ts";
 
-it("shows what is asked for of the tree", async () => {
+it("renders the parts of the tree that embed selects", async () => {
   const instances = [running("/shop/web", 1), running("/shop/db", 2, "one")];
   const services = new StandIn(stateOf([app("/shop/web"), app("/a"), app("/b"), pod("/shop/db")], instances));
   const api = createServicesApi({

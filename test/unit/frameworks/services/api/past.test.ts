@@ -1,10 +1,10 @@
-// What ran at an earlier version, found from what the core remembers.
+// Reconstruction of earlier desired states from the version history.
 import { expect, it } from "vitest";
 import { pastOf, versionsOf } from "../../../../../src/frameworks/services/api/past.ts";
 import { World } from "../core/world.ts";
 import { app } from "../placement-samples.ts";
 
-it("knows what there was at each version, also of what has been deleted since", async () => {
+it("reconstructs each version, including run specs that were deleted since", async () => {
   const world = new World();
   const versions: string[] = [];
   for (const specs of [

@@ -1,4 +1,4 @@
-// Services in memory: what runs is what a test says, and changes are kept as they come.
+// An in-memory fake of `Services`. The test supplies the state, and changes apply immediately.
 import type {
   AppDefinition,
   PodDefinition,
@@ -149,7 +149,7 @@ export class StandIn implements Services {
   }
 }
 
-/** A process' view of who is the active one, which tests change. */
+/** A fake `Leadership` whose leader the test sets. */
 export class Turn {
   leader: Leader;
   abdications = 0;

@@ -1,4 +1,4 @@
-// What people ask of the services, in a world where nothing breaks but what the test breaks.
+// User-facing behavior of the services core, on a virtual cluster with only the faults that each test injects.
 import { describe, expect, test } from "vitest";
 import type { AppDefinition, PathId } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
@@ -35,8 +35,8 @@ function definitionOf(world: World, id = "/web"): AppDefinition {
   return spec.definition;
 }
 
-describe("the number of instances", () => {
-  test("is what the app wants, until it is deleted", async () => {
+describe("the instance count", () => {
+  test("follows the app's definition until the app is deleted", async () => {
     const world = await running({ instances: 3 });
     expect(world.tasksOf("/web")).toHaveLength(3);
     await world.change(web({ instances: 5 }));
@@ -54,7 +54,7 @@ describe("the number of instances", () => {
   test.each([
     ["YOUNGEST_FIRST", 0],
     ["OLDEST_FIRST", 1],
-  ] as const)("shrinks by %s", async (killSelection, left) => {
+  ] as const)("scales down by %s", async (killSelection, left) => {
     const world = await running({ killSelection });
     const [first] = world.tasksOf("/web");
     await world.change(web({ killSelection, instances: 2 }));
@@ -66,7 +66,7 @@ describe("the number of instances", () => {
     expect(world.tasksOf("/web")).toEqual([both[left]]);
   });
 
-  test("of a pod is kept too", async () => {
+  test("is maintained for a pod too", async () => {
     const world = new World();
     await world.change({ "/pod": pod({ scaling: { kind: "fixed", instances: 2 } }) });
     await world.settle();
@@ -75,7 +75,7 @@ describe("the number of instances", () => {
 });
 
 describe("an instance", () => {
-  test("that fails starts again under its id, more and more slowly; one that was ended by people does at once", async () => {
+  test("is relaunched under the same id with increasing backoff after a failure, and immediately after a requested kill", async () => {
     const world = await running({ backoffSeconds: 10, backoffFactor: 2 });
     const [task] = world.tasksOf("/web");
     const id = task?.info.task_id.value ?? "";
@@ -98,7 +98,7 @@ describe("an instance", () => {
     expect(world.tasksOf("/web")[0]?.info.task_id.value).toBe(id.replace(/1$/, "4"));
   });
 
-  test("starts at once with another command, or when its delay is forgotten", async () => {
+  test("skips the backoff when the command changes or the delay is reset", async () => {
     const world = await running({ backoffSeconds: 100 });
     const fail = (): void => {
       for (const { info } of world.tasksOf("/web")) world.cluster.change(info.task_id.value, "TASK_FAILED");
@@ -115,8 +115,8 @@ describe("an instance", () => {
     expect(world.services.resetDelay("/web")).toBe(false);
   });
 
-  test.each(["waits for its turn", "was given up"])(
-    "of before an upgrade that %s fails more and more slowly, too",
+  test.each(["waits for its step", "was cancelled"])(
+    "of the old version backs off too while its update %s",
     async (how) => {
       const more = { backoffSeconds: 10, backoffFactor: 2, dependencies: ["/db"] };
       const world = new World();
@@ -126,7 +126,7 @@ describe("an instance", () => {
         "/db": app({ id: "/db", cpus: 900 }),
         ...web({ ...more, cmd: "new" }),
       });
-      if (how === "was given up")
+      if (how === "was cancelled")
         await world.answered(world.services.cancelDeployment(idOf(stuck), { force: true }));
       const launched = world.cluster.tasks.size;
       world.cluster.behave = () => ["TASK_RUNNING", "TASK_FAILED"];
@@ -136,7 +136,7 @@ describe("an instance", () => {
     },
   );
 
-  test("whose launch or end got lost on its way is launched again, or told again", async () => {
+  test("is launched or killed again if the call was lost", async () => {
     const world = new World();
     world.cluster.isLost = ({ kind }) => kind === "accept";
     await world.change(web());
@@ -152,7 +152,7 @@ describe("an instance", () => {
     expect(world.tasksOf("/web")).toEqual([]);
   });
 
-  test("goes for good with `scale`", async () => {
+  test("is not replaced when it is killed with `scale`", async () => {
     const world = await running({ instances: 3 });
     const [one] = instancesOf(world);
     const killed = await world.answered(world.services.kill([one?.id ?? "", "none"], { scale: true }));
@@ -163,7 +163,7 @@ describe("an instance", () => {
     expect(instancesOf(world).map(({ id }) => id)).not.toContain(one?.id);
   });
 
-  test("that the services' own checks give up is replaced", async () => {
+  test("is replaced after it fails the scheduler's health checks", async () => {
     const world = await running({ healthChecks: [] });
     const taskId = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
     void world.services.take({
@@ -180,7 +180,7 @@ describe("an instance", () => {
   });
 });
 
-test("of several health checks each has its own result, and all count together", async () => {
+test("has one result per health check, and is healthy only if all pass", async () => {
   const healthChecks = [{ protocol: "HTTP" }, { protocol: "MESOS_TCP" }] as const;
   const world = new World();
   await world.change(web({ healthChecks }));
@@ -205,7 +205,7 @@ test("of several health checks each has its own result, and all count together",
   expect(failed).toMatchObject([{ appId: "/web", taskId, healthCheck: healthChecks[0] }]);
 });
 
-test("a first result by the agent counts when the services' own check has none yet", async () => {
+test("records the agent's first health result while the scheduler's check has none yet", async () => {
   const world = new World();
   await world.change(web({ healthChecks: [{ protocol: "HTTP" }, { protocol: "MESOS_TCP" }] }));
   await world.clock.until(() => world.tasksOf("/web")[0]?.state === "TASK_RUNNING");
@@ -218,7 +218,7 @@ test("a first result by the agent counts when the services' own check has none y
   expect(world.services.state().deployments.size).toBe(0);
 });
 
-describe("an instance on a lost agent", () => {
+describe("an instance on an unreachable agent", () => {
   async function losing(unreachableStrategy: AppDefinition["unreachableStrategy"]): Promise<World> {
     const world = await running({ unreachableStrategy });
     world.cluster.lose(world.tasksOf("/web")[0]?.agentId ?? "");
@@ -226,7 +226,7 @@ describe("an instance on a lost agent", () => {
     return world;
   }
 
-  test("is replaced at once where the strategy allows it, and ended if it comes back", async () => {
+  test("is replaced immediately if the unreachable strategy allows it, and killed if it returns", async () => {
     const world = await losing({ inactiveAfterSeconds: 0, expungeAfterSeconds: 0 });
     const [old, next] = world.tasksOf("/web");
     expect(next?.state).toBe("TASK_RUNNING");
@@ -235,19 +235,19 @@ describe("an instance on a lost agent", () => {
     expect(world.tasksOf("/web")).toEqual([next]);
   });
 
-  test("is waited for as long as the strategy says", async () => {
+  test("is replaced only after the unreachable strategy's timeout", async () => {
     const world = await losing({ inactiveAfterSeconds: 30, expungeAfterSeconds: 60 });
     await world.clock.advance(27 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(2);
-    // Both are there then, and one is too many.
+    // Both instances run now, which is one too many.
     world.cluster.bringBack(world.tasksOf("/web")[0]?.agentId ?? "");
     await world.clock.advance(SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
   });
 
-  test("is waited for without end where it is disabled", async () => {
+  test("is never replaced if the unreachable strategy is disabled", async () => {
     const world = await losing("disabled");
     const [old] = world.tasksOf("/web");
     await world.clock.advance(10_000 * SECOND);
@@ -257,7 +257,7 @@ describe("an instance on a lost agent", () => {
     expect(instancesOf(world)[0]?.condition).toBe("Running");
   });
 
-  test("is replaced when people end it, though it would be waited for", async () => {
+  test("is replaced when a user kills it, regardless of the unreachable strategy", async () => {
     const world = await losing("disabled");
     const [old] = world.tasksOf("/web");
     await world.answered(world.services.kill(instancesOf(world).map(({ id }) => id)));
@@ -269,7 +269,7 @@ describe("an instance on a lost agent", () => {
   });
 });
 
-describe("an instance on an agent that is taken out", () => {
+describe("an instance on a leaving agent", () => {
   function announce(world: World, agentIds: readonly string[]): void {
     const offers = agentIds.map((value) => ({
       id: { value },
@@ -281,20 +281,20 @@ describe("an instance on an agent that is taken out", () => {
     void world.services.take({ kind: "inverse-offers", offers });
   }
 
-  test("stays where it is as long as there is no place elsewhere", async () => {
+  test("stays while it cannot be placed elsewhere", async () => {
     const world = await running({ instances: 3 });
     const tasks = world.tasksOf("/web");
     announce(world, [...world.cluster.agents.keys()]);
     await world.clock.advance(200 * SECOND);
     expect(world.tasksOf("/web")).toEqual(tasks);
-    // It is called off.
+    // The maintenance is cancelled.
     world.cluster.unavailable.clear();
     await world.clock.advance(200 * SECOND);
     expect(world.tasksOf("/web")).toEqual(tasks);
     expect(instancesOf(world)).toHaveLength(3);
   });
 
-  test("says that agents will be taken out, and starts soon after that is called off", async () => {
+  test("reports AgentMaintenance, and launches soon after the maintenance is cancelled", async () => {
     const world = new World({ agents: 1 });
     announce(world, ["a0"]);
     await world.change(web());
@@ -306,7 +306,7 @@ describe("an instance on an agent that is taken out", () => {
     expect(world.tasksOf("/web")).toHaveLength(1);
   });
 
-  test("ends when another works, if it is known before; then the agent may go", async () => {
+  test("is killed once its replacement is ready, and then the inverse offer is accepted", async () => {
     const world = await running({ instances: 2 });
     const leaving = world.tasksOf("/web")[0]?.agentId ?? "";
     announce(world, [leaving]);
@@ -322,10 +322,10 @@ describe("an instance on an agent that is taken out", () => {
   });
 
   test.each([
-    ["one more", { minimumHealthCapacity: 1, maximumOverCapacity: 0.25 }, 4, 5],
-    ["none more", { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 }, 2, 4],
+    ["a surge of one", { minimumHealthCapacity: 1, maximumOverCapacity: 0.25 }, 4, 5],
+    ["no surge", { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 }, 2, 4],
   ])(
-    "ends when others work, where a drain gives it time, with %s at once",
+    "is killed during a graceful drain once replacements are ready, with %s",
     async (_, upgradeStrategy, healthyMin, max) => {
       const world = await running({ instances: 4, upgradeStrategy }, new World({ agents: 2 }));
       world.cluster.drain("a0");
@@ -346,7 +346,7 @@ describe("an instance on an agent that is taken out", () => {
     },
   );
 
-  test("stays after a drain that was called off, and goes with the next one", async () => {
+  test("stays after a cancelled drain and moves on the next one", async () => {
     const world = await running({ instances: 2 }, new World({ agents: 2 }));
     const agents = [...world.cluster.agents.keys()];
     const tasks = world.tasksOf("/web");
@@ -363,7 +363,7 @@ describe("an instance on an agent that is taken out", () => {
     expect(world.tasksOf("/web").map(({ agentId }) => agentId)).toEqual(["a1", "a1"]);
   });
 
-  test("is replaced while it ends, where a drain ends it at once", async () => {
+  test("is replaced while it terminates if the drain kills it immediately", async () => {
     const world = await running();
     const [old] = world.tasksOf("/web");
     const id = old?.info.task_id.value ?? "";
@@ -377,7 +377,7 @@ describe("an instance on an agent that is taken out", () => {
 });
 
 describe("a deployment", () => {
-  test("locks its apps; who insists replaces it", async () => {
+  test("locks its apps unless a forced change supersedes it", async () => {
     const world = await running();
     const stuck = idOf(await world.change(web({ cpus: 900 })));
     const refused = await world.change(web({ cpus: 0.2 }));
@@ -391,7 +391,7 @@ describe("a deployment", () => {
     expect(world.tasksOf("/web").map(({ info }) => info.resources?.[0]?.scalar?.value)).toEqual([0.2]);
   });
 
-  test("does not keep an app from being deleted", async () => {
+  test("does not block the deletion of an app", async () => {
     const world = await running();
     await world.change(web({ cpus: 900 }));
     expect(await world.change({ "/web": undefined })).toMatchObject({ ok: true });
@@ -399,7 +399,7 @@ describe("a deployment", () => {
     expect(world.tasksOf("/web")).toEqual([]);
   });
 
-  test("leads back to what ran before when it is cancelled, without a restart", async () => {
+  test("rolls back without restarting instances when it is cancelled", async () => {
     const world = await running({ instances: 2 });
     const [before, tasks] = [definitionOf(world), world.tasksOf("/web")];
     const stuck = idOf(await world.change(web({ instances: 2, cpus: 900 })));
@@ -410,7 +410,7 @@ describe("a deployment", () => {
     expect(instancesOf(world)).toHaveLength(2);
   });
 
-  test("leads back by itself after the time that a label names", async () => {
+  test("rolls back automatically after the timeout in its label", async () => {
     const world = await running();
     await world.change(web({ cpus: 900, labels: { TEPUI_ROLLBACK_AFTER_SECONDS: "60" } }));
     await world.clock.advance(50 * SECOND);
@@ -424,7 +424,7 @@ describe("a deployment", () => {
     );
   });
 
-  test("ends and leaves all as it is when it is cancelled with `force`", async () => {
+  test("stops without a rollback when it is cancelled with `force`", async () => {
     const world = await running();
     const [old] = world.tasksOf("/web");
     const stuck = idOf(await world.change(web({ cpus: 900 })));
@@ -435,7 +435,7 @@ describe("a deployment", () => {
     expect(world.tasksOf("/web")).toEqual([old]);
   });
 
-  test("that was given up half done leaves old instances, and new ones do not wait behind them", async () => {
+  test("leaves old instances when it is stopped halfway, and they do not block new ones", async () => {
     const world = await running({ instances: 2, cpus: 3 });
     await world.change({ "/big": app({ id: "/big", cpus: 3 }) });
     await world.settle();
@@ -454,7 +454,7 @@ describe("a deployment", () => {
   });
 
   test.each(["app", "pod"])(
-    "finds places for an %s that wants agents of its own, forward and back",
+    "updates and rolls back one %s that needs an agent per instance",
     async (kind) => {
       const world = new World();
       const unique = [["hostname", "UNIQUE"]];
@@ -486,7 +486,7 @@ describe("a deployment", () => {
     },
   );
 
-  test("starts what others need first", async () => {
+  test("starts dependencies first", async () => {
     const world = new World();
     await world.change({
       "/shop/web": app({ id: "/shop/web", dependencies: ["/shop/data"] }),
@@ -517,7 +517,7 @@ describe("a deployment", () => {
     expect(world.services.state().deployments.size).toBe(0);
   });
 
-  test("restarts on demand, though nothing has changed", async () => {
+  test("restarts an unchanged app on request", async () => {
     const world = await running();
     const tasks = world.tasksOf("/web");
     expect(await world.change({})).toMatchObject({ ok: true, value: { version: expect.any(String) } });
@@ -530,7 +530,7 @@ describe("a deployment", () => {
 });
 
 describe("a version", () => {
-  test("says when the app was scaled and when it was changed last, and keeps its service ports", async () => {
+  test("records the last scaling and the last configuration change, and retains the service ports", async () => {
     const world = await running({ portDefinitions: [{ port: 0 }, { port: 0 }] });
     await world.change({ "/other": app({ id: "/other", portDefinitions: [{ port: 0 }] }) });
     await world.settle();
@@ -553,7 +553,7 @@ describe("a version", () => {
 });
 
 describe("offers", () => {
-  test("are asked for when something waits, and not more often", async () => {
+  test("are revived only when instances are queued", async () => {
     const world = await running({ instances: 3 });
     await world.clock.advance(100 * SECOND);
     const kinds = world.cluster.calls.map(({ kind }) => kind);
@@ -562,7 +562,7 @@ describe("offers", () => {
     expect(kinds.filter((kind) => kind === "suppress").length).toBeLessThanOrEqual(2);
   });
 
-  test("are asked for again when the call got lost", async () => {
+  test("are revived again if the call was lost", async () => {
     const world = await running();
     world.cluster.isLost = ({ kind }) => kind === "revive";
     await world.change(web({ instances: 2 }));
@@ -571,7 +571,7 @@ describe("offers", () => {
     await world.settle(150 * SECOND);
   });
 
-  test("that do not fit are counted by the reason", async () => {
+  test("that do not match are counted by reject reason", async () => {
     const world = new World({ agents: 4 });
     await world.change({ ...web({ cpus: 900 }), "/more": app({ id: "/more", cpus: 901 }) });
     await world.clock.advance(10 * SECOND);
@@ -589,7 +589,7 @@ describe("offers", () => {
 describe("one instance on every agent", () => {
   const everywhere = { labels: { TEPUI_EVERY_AGENT: "true" } };
 
-  test("also on those that come later; one that fails comes again", async () => {
+  test("covers agents that join later, and relaunches a failed instance", async () => {
     const world = await running(everywhere);
     await world.clock.advance(5 * SECOND);
     const agents = (): readonly string[] =>
@@ -642,7 +642,7 @@ test.each(["YOUNGEST_FIRST", "OLDEST_FIRST"] as const)(
   },
 );
 
-test("a store without health records or agent addresses gains them, and nothing restarts", async () => {
+test("an older store gains health records and agent addresses without restarting instances", async () => {
   const world = await running();
   await world.clock.advance(5 * SECOND);
   world.kill();
@@ -668,7 +668,7 @@ test("a store without health records or agent addresses gains them, and nothing 
   expect(instancesOf(world)).toMatchObject([{ incarnation: 1, place: { address: "192.0.2.7" } }]);
 });
 
-describe("an app with data on its agents' disks", () => {
+describe("an app with persistent volumes", () => {
   const container = {
     type: "MESOS",
     volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 100 } }],
@@ -687,7 +687,7 @@ describe("an app with data on its agents' disks", () => {
   const placesOf = (world: World) =>
     instancesOf(world).map(({ id, place }) => [id, place?.agentId, place?.volumes[0]?.persistenceId]);
 
-  test("goes back to it after a failure and an upgrade, and when it is scaled up again", async () => {
+  test("returns to its volumes after a failure, an update and a scale-up", async () => {
     const world = await start({ instances: 2 });
     const places = placesOf(world);
     expect(places.map((each) => each[2])).toEqual([expect.any(String), expect.any(String)]);
@@ -708,7 +708,7 @@ describe("an app with data on its agents' disks", () => {
   test.each([
     ["WAIT_FOREVER", 0],
     ["RELAUNCH_AFTER_TIMEOUT", 1],
-  ] as const)("whose place does not take it back: %s", async (taskLostBehavior, running) => {
+  ] as const)("follows %s when it cannot be relaunched on its agent", async (taskLostBehavior, running) => {
     const residency = { relaunchEscalationTimeoutSeconds: 60, taskLostBehavior };
     const world = await start({ residency });
     const [task] = world.tasksOf("/web");
@@ -720,8 +720,8 @@ describe("an app with data on its agents' disks", () => {
     expect(world.tasksOf("/web")).toHaveLength(running);
   });
 
-  test.each(["lost", "lost while it ends"])(
-    "starts in its new version when its agent is back: %s",
+  test.each(["lost", "lost while it is being killed"])(
+    "launches the new version when its agent returns: %s",
     async (when) => {
       const world = await start({});
       const agentId = world.tasksOf("/web")[0]?.agentId ?? "";
@@ -764,7 +764,7 @@ describe("an app with data on its agents' disks", () => {
     },
   );
 
-  test("on every agent keeps its volumes through an update and a scale to 0", async () => {
+  test("that runs on every agent keeps its volumes through an update and a scale to 0", async () => {
     const labels = { TEPUI_EVERY_AGENT: "true" };
     const world = await start({ labels });
     const volumes = placesOf(world).map(([, , id]) => id);
@@ -788,7 +788,7 @@ describe("an app with data on its agents' disks", () => {
     expect(volumesOn(world)).toHaveLength(1);
   });
 
-  test("leaves nothing behind when it is deleted with its volumes", async () => {
+  test("releases all reservations when it is deleted with its volumes", async () => {
     const world = await start({});
     await world.change({ "/web": undefined }, { deleteVolumes: true });
     await world.settle();

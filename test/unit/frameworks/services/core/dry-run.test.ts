@@ -1,4 +1,4 @@
-// What a change would lead to, without making it.
+// Planning a deployment without running it.
 import { expect, test } from "vitest";
 import { stepsBetween } from "../../../../../src/frameworks/services/core/dry-run.ts";
 import type { RunSpec, Wanted } from "../../../../../src/frameworks/services/model.ts";
@@ -8,7 +8,7 @@ function wanted(...apps: readonly RunSpec[]): Wanted {
   return { groups: new Map(), specs: new Map(apps.map((spec) => [spec.definition.id, spec])) };
 }
 
-test("apps change in the order of what they depend on, whether that changes too or not", () => {
+test("orders apps by their dependencies, including unchanged ones", () => {
   const db = app({ id: "/db" });
   const web = (cmd: string) => app({ id: "/web", dependencies: ["/db"], cmd });
   const old = wanted(db, web("1"), app({ id: "/old" }));

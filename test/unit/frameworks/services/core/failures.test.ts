@@ -1,4 +1,4 @@
-// Consecutive failures are counted, and the count ends by itself, so that a crash loop can be read from the store.
+// Consecutive failures are counted and reset after recovery, so that a crash loop can be diagnosed from the store.
 import { expect, test } from "vitest";
 import type { RecordedFailure } from "../../../../../src/frameworks/services/core/failures.ts";
 import { app } from "../placement-samples.ts";

@@ -1,5 +1,5 @@
-// Everything that can go wrong, in any order: the process dies between any two steps, agents are lost and come back, tasks fail, checks
-// flap, and people deploy over each other. When it is over, there runs what shall run, once.
+// Random fault injection: the process crashes between any two steps, agents disconnect and return, tasks fail, health
+// checks flap, and deployments overlap. Afterwards, exactly the desired tasks must run.
 import { expect, test } from "vitest";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type { Random } from "../../../../../src/kernel/ports.ts";
@@ -9,11 +9,11 @@ import { World } from "./world.ts";
 
 const IDS = ["/a", "/b", "/c/d"];
 const SECOND = 1_000;
-/** SEEDS=1000 FIRST=500 tries others. */
+/** Set SEEDS=1000 FIRST=500 to run other seeds. */
 const { SEEDS = "20", FIRST = "0" } = process.env;
 
 test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + seed))(
-  "whatever happens, seed %i",
+  "converges after random faults, seed %i",
   async (seed) => {
     const random = seededRandom(seed);
     const world = new World({ agents: 4, seed });
@@ -33,7 +33,7 @@ test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + see
     for (const id of world.cluster.agents.keys()) world.cluster.bringBack(id);
     if (!world.isUp) world.start();
     await world.settle();
-    // What comes back late is found at the next question.
+    // Periodic reconciliation finds tasks that return late.
     await world.clock.advance(1_300 * SECOND);
     expectOrder(world);
     world.kill();
@@ -78,7 +78,7 @@ function trouble(world: World, random: Random): void {
   }
 }
 
-/** One of them has data on its agents' disks. */
+/** One of the apps has persistent volumes. */
 const DATA = {
   container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
 } as const;
@@ -102,7 +102,7 @@ function anyApp(random: Random, id: string): RunSpec {
   });
 }
 
-/** Each app has as many tasks as it wants, all are known, and nothing else runs. */
+/** Asserts that each app has its desired number of tasks, that the core knows all of them, and that no others run. */
 function expectOrder(world: World): void {
   const { wanted, instances } = world.services.state();
   for (const id of IDS) {

@@ -37,7 +37,9 @@ function reportStatuses(core: Core): void {
   take(core, statuses);
 }
 
-/** Of a deployment and an update, each followed by one more offer of every agent, one at a time. */
+/**
+ * Counts the lookups of a deployment and an update, each followed by one more offer from every agent, one at a time.
+ */
 function lookups(agents: number, apps: Apps): number {
   const core = newCore(seededRandom("scale"), { place: newPlacement(), secret: () => undefined });
   load(core, []);

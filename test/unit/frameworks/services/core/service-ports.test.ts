@@ -1,9 +1,9 @@
-// The ports under which load balancers publish apps.
+// Assignment of service ports.
 import { expect, test } from "vitest";
 import { app } from "../placement-samples.ts";
 import { World } from "./world.ts";
 
-test("an app gets the lowest free one and keeps it; when it is deleted another may have it", async () => {
+test("assigns the lowest free port, retains it across updates and frees it on deletion", async () => {
   const world = new World();
   const portOf = (id: string): number | undefined => {
     const spec = world.services.state().wanted.specs.get(id);
@@ -19,7 +19,7 @@ test("an app gets the lowest free one and keeps it; when it is deleted another m
   expect([portOf("/b"), portOf("/c")]).toEqual([10_001, 10_000]);
 });
 
-test("an app that is wanted again as it was stays in its version", async () => {
+test("resubmitting an unchanged app does not create a new version", async () => {
   const world = new World();
   const version = () => world.services.state().wanted.specs.get("/a")?.definition.version;
   const again = { "/a": app({ id: "/a", portDefinitions: [{ port: 0 }] }) };

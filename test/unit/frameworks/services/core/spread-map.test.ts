@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { SpreadMap } from "../../../../../src/frameworks/services/core/spread-map.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 
-test("it is as a map, and what was seen of it stays as it was", () => {
+test("behaves like a Map, and snapshots are unaffected by later writes", () => {
   const random = seededRandom("spread");
   const [spread, map] = [new SpreadMap<number>(), new Map<string, number>()];
   const seen: (readonly [ReadonlyMap<string, number>, ReadonlyMap<string, number>])[] = [];

@@ -1,4 +1,4 @@
-// An upgrade keeps to its bounds at every moment, also when the process dies in the middle of it.
+// A rolling update stays within its bounds at all times, even if the process crashes during it.
 import { expect, test } from "vitest";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 import { app } from "../placement-samples.ts";
@@ -8,7 +8,7 @@ interface Case {
   readonly instances: number;
   readonly minimumHealthCapacity: number;
   readonly maximumOverCapacity: number;
-  /** How many must run, and how many may. */
+  /** Minimum and maximum number of running instances. */
   readonly min: number;
   readonly max: number;
 }
@@ -17,13 +17,13 @@ const CASES: readonly Case[] = [
   { instances: 4, minimumHealthCapacity: 1, maximumOverCapacity: 1, min: 4, max: 8 },
   { instances: 4, minimumHealthCapacity: 0.5, maximumOverCapacity: 0, min: 2, max: 4 },
   { instances: 4, minimumHealthCapacity: 0.75, maximumOverCapacity: 0.25, min: 3, max: 5 },
-  // Nothing could be done within these bounds: one more may run.
+  // These bounds allow no progress, so one extra instance may run.
   { instances: 3, minimumHealthCapacity: 1, maximumOverCapacity: 0, min: 3, max: 4 },
   { instances: 2, minimumHealthCapacity: 0, maximumOverCapacity: 0, min: 0, max: 2 },
 ];
 
 test.each(CASES)(
-  "$instances instances, $minimumHealthCapacity healthy and $maximumOverCapacity over",
+  "$instances instances, minimumHealthCapacity $minimumHealthCapacity, maximumOverCapacity $maximumOverCapacity",
   async (bounds) => {
     for (const seed of [1, 2, 3, 4, 5]) await upgrade(bounds, seed);
   },
@@ -50,7 +50,7 @@ async function upgrade({ min, max, instances, ...upgradeStrategy }: Case, seed: 
 
 const PLACES = [{ instances: 2 }, { labels: { TEPUI_EVERY_AGENT: "true" } }];
 
-test.each(PLACES)("a version that fails at once takes the place of nothing that runs: %o", async (where) => {
+test.each(PLACES)("a version that crashes immediately replaces no running instance: %o", async (where) => {
   const world = new World({ agents: 2 });
   await world.change({ "/web": app({ id: "/web", ...where, cmd: "old" }) });
   await world.settle();

@@ -1,5 +1,5 @@
-// A master and its agents in memory, as a scheduler sees them: offers with filters, tasks that start and end, updates that come again
-// until they are acknowledged, and answers to questions. What an agent does that cannot be reached is seen by nobody.
+// An in-memory master and agents, as a scheduler sees them: offers and filters, task lifecycles, status updates that
+// are retried until acknowledged, and reconciliation. An unreachable agent's updates are not delivered.
 import { isDeepStrictEqual } from "node:util";
 import type {
   Offer,
@@ -19,12 +19,12 @@ export interface VirtualTask {
   readonly info: TaskInfo;
   readonly agentId: string;
   state: TaskState;
-  /** Not acknowledged yet, the oldest first. */
+  /** Unacknowledged updates, oldest first. */
   readonly updates: TaskStatus[];
 }
 
 interface VirtualAgent {
-  /** Reserved, and used by no task. */
+  /** Reserved resources that no task uses. */
   reserved: Resource[];
   isReachable: boolean;
   isDraining: boolean;
@@ -41,15 +41,15 @@ export class VirtualCluster {
   readonly tasks = new Map<string, VirtualTask>();
   readonly calls: SchedulerAction[] = [];
   readonly agents = new Map<string, VirtualAgent>();
-  /** What a task does when it is started: it runs, unless the test says otherwise. */
+  /** The states that a launched task goes through. */
   behave: (info: TaskInfo) => readonly TaskState[] = () => ["TASK_STARTING", "TASK_RUNNING"];
-  /** Milliseconds between a call and its effect, and between states. */
+  /** Latency of calls and of state transitions. */
   delayMs: () => number = () => 10;
-  /** Calls that never arrive. */
+  /** Selects calls to drop. */
   isLost: (action: SchedulerAction) => boolean = () => false;
-  /** Agents with maintenance in sight. */
+  /** Agents with scheduled maintenance. */
   readonly unavailable = new Set<string>();
-  /** In which offers are made. */
+  /** The role that offers are allocated to. */
   role = "*";
   private readonly clock: VirtualClock;
   private scheduler: Take | undefined;
@@ -74,7 +74,7 @@ export class VirtualCluster {
     });
   }
 
-  /** The scheduler of before is cut off. */
+  /** Replaces the previous scheduler. */
   subscribe(take: Take): void {
     this.scheduler = take;
     for (const agent of this.agents.values()) agent.offer = undefined;
@@ -86,7 +86,10 @@ export class VirtualCluster {
     this.scheduler = undefined;
   }
 
-  /** Of a scheduler that is still connected. Calls may overtake each other, but for those about offers: the SDK sees to it. */
+  /**
+   * Delivers a call if its scheduler is still connected. Calls can be reordered, except for offer-related ones, whose
+   * order the SDK preserves.
+   */
   send(from: Take, action: SchedulerAction): void {
     const now = this.clock.monotonicMs();
     const isAboutOffers = action.kind !== "kill" && action.kind !== "reconcile";
@@ -107,7 +110,7 @@ export class VirtualCluster {
     for (const task of this.alive(agentId)) this.tell(task.info, agentId, "TASK_UNREACHABLE");
   }
 
-  /** Nothing of it is offered any more, and its tasks are given time. */
+  /** Starts a graceful drain. The agent is no longer offered. */
   drain(agentId: string): void {
     const agent = this.agents.get(agentId);
     if (agent === undefined) return;
@@ -118,13 +121,12 @@ export class VirtualCluster {
     }
   }
 
-  /** It is called off. */
   undrain(agentId: string): void {
     const agent = this.agents.get(agentId);
     if (agent !== undefined) agent.isDraining = false;
   }
 
-  /** Its tasks have run on. */
+  /** Reconnects an unreachable agent, whose tasks are still running. */
   bringBack(agentId: string): void {
     const agent = this.agents.get(agentId);
     if (agent === undefined || agent.isReachable) return;
@@ -135,7 +137,7 @@ export class VirtualCluster {
     }
   }
 
-  /** All that runs, whether anybody sees it or not. */
+  /** All non-terminal tasks, including those on unreachable agents. */
   alive(agentId?: string): readonly VirtualTask[] {
     return [...this.tasks.values()].filter(
       (each) => !isTerminal(each.state) && (agentId === undefined || each.agentId === agentId),
@@ -179,7 +181,7 @@ export class VirtualCluster {
   }
 
   private launch(info: TaskInfo, agentId: string): void {
-    if (this.tasks.has(info.task_id.value)) throw new Error(`${info.task_id.value} is launched twice`);
+    if (this.tasks.has(info.task_id.value)) throw new Error(`${info.task_id.value} was launched twice`);
     this.tasks.set(info.task_id.value, { info, agentId, state: "TASK_STAGING", updates: [] });
     const agent = this.agents.get(agentId);
     for (const each of reservedOf(info)) if (agent !== undefined) take(agent, each);
@@ -258,7 +260,7 @@ export class VirtualCluster {
       agent_id: { value: id },
       hostname: `host-${id}`,
       allocation_info: { role: this.role },
-      // After all that happens in a test.
+      // Later than the end of any test.
       ...(this.unavailable.has(id)
         ? { unavailability: { start: { nanoseconds: 4_000_000_000_000_000_000n } } }
         : {}),
@@ -272,7 +274,7 @@ export class VirtualCluster {
     };
   }
 
-  /** What a master says once, to whoever listens. */
+  /** Sends a status update from the master, which is not retried. */
   private tell(info: TaskInfo, agentId: string, state: TaskState, more: Partial<TaskStatus> = {}): void {
     void this.scheduler?.({ kind: "status", status: { ...this.status(info, agentId, state), ...more } });
   }
@@ -321,7 +323,7 @@ function reservedOf({ resources = [] }: TaskInfo): readonly Resource[] {
   return resources.filter(({ reservations = [] }) => reservations.length > 0);
 }
 
-/** @throws if the agent has it not */
+/** @throws if the agent does not have the resource */
 function take(agent: VirtualAgent, resource: Resource): void {
   const at = agent.reserved.findIndex((each) => isDeepStrictEqual(each, resource));
   if (at < 0) throw new Error(`there is no ${JSON.stringify(resource)} in ${JSON.stringify(agent.reserved)}`);

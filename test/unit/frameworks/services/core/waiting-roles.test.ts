@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { WaitingRoles } from "../../../../../src/frameworks/services/core/waiting-roles.ts";
 
-test("an app that waits in two roles has both, until nothing of it waits there or it may not start", () => {
+test("yields both roles of an app that is queued in two, until it leaves a role or is in backoff", () => {
   const roles = new WaitingRoles();
   roles.count("*", "/web", 1);
   roles.count("db", "/web", 1);

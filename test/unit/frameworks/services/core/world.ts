@@ -1,4 +1,5 @@
-// The services in a world of their own: a virtual cluster, a store in memory, and a process that may die at any moment and come back.
+// A test harness for the services core: a virtual cluster, an in-memory store, and a process that can crash and restart
+// at any time.
 import type { Kept } from "../../../../../src/frameworks/services/core/kept.ts";
 import { keyOf } from "../../../../../src/frameworks/services/core/kept.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
@@ -28,9 +29,9 @@ export class World {
   readonly cluster: VirtualCluster;
   readonly store = new Map<string, Kept>();
   readonly events: MarathonEvent[] = [];
-  /** How long the store takes for a change. */
+  /** Latency of a store write. */
   writeMs: () => number = () => 1;
-  /** What the services' own checks find, once a second; undefined: there are none. */
+  /** The result of the scheduler's health checks, which run once per second. Undefined disables them. */
   isHealthy: ((taskId: string) => boolean) | undefined;
   private readonly seed: string | number;
   private lives = 0;
@@ -44,7 +45,7 @@ export class World {
   }
 
   get services(): RunningServices {
-    if (this.running === undefined) throw new Error("no process runs");
+    if (this.running === undefined) throw new Error("the process is not running");
     return this.running;
   }
 
@@ -52,7 +53,7 @@ export class World {
     return this.running !== undefined;
   }
 
-  /** A process begins with what the last one left in the store. */
+  /** Starts a process that recovers from the store. */
   start(): void {
     const { clock, die } = this.clock.ofProcess();
     let isDead = false;
@@ -68,7 +69,7 @@ export class World {
             this.clock.after(this.writeMs(), () => {
               if (isDead) return;
               this.write(entries);
-              // It may die before it learns that it is kept.
+              // The process can crash before it learns that the write succeeded.
               this.clock.after(this.writeMs(), () => void (isDead || resolve()));
             });
           }),
@@ -95,14 +96,14 @@ export class World {
     this.cluster.subscribe(take);
   }
 
-  /** SIGKILL: what it had not handed to the store or the master is lost. */
+  /** Like SIGKILL: writes and calls that have not arrived are lost. */
   kill(): void {
     this.die();
     this.cluster.disconnect();
     this.running = undefined;
   }
 
-  /** @param specs undefined: it goes */
+  /** @param specs an undefined value deletes the run spec */
   change(
     specs: Readonly<Record<PathId, RunSpec | undefined>>,
     options?: ChangeOptions,
@@ -110,7 +111,7 @@ export class World {
     return this.answered(this.deploy(specs, options));
   }
 
-  /** The same, for who does not wait for the answer. */
+  /** Like `change`, but does not advance the clock. */
   deploy(
     specs: Readonly<Record<PathId, RunSpec | undefined>>,
     options?: ChangeOptions,
@@ -118,7 +119,7 @@ export class World {
     return this.services.change<never>((wanted) => ok(withSpecs(wanted, specs)), options);
   }
 
-  /** Lets time pass until there is an answer. */
+  /** Advances the clock until the promise settles. */
   async answered<Answer>(asked: Promise<Answer>): Promise<Answer> {
     let isOver = false;
     const end = (): void => {
@@ -129,17 +130,17 @@ export class World {
     return asked;
   }
 
-  /** Lets time pass until all deployments have ended. */
+  /** Advances the clock until all deployments have finished. */
   async settle(limitMs = 600_000): Promise<void> {
     const end = this.clock.monotonicMs() + limitMs;
     await this.clock.advance(1);
     while (this.services.state().deployments.size > 0) {
-      if (this.clock.monotonicMs() > end) throw new Error(`does not end:\n${this.picture()}`);
+      if (this.clock.monotonicMs() > end) throw new Error(`deployments did not finish:\n${this.picture()}`);
       await this.clock.advance(50);
     }
   }
 
-  /** For whoever has to find out why. */
+  /** A state dump for failure messages. */
   private picture(): string {
     const { deployments, instances, delays } = this.services.state();
     const lines = [...deployments.values()].map((each) => `${JSON.stringify(each.steps)} at ${each.step}`);
@@ -156,7 +157,7 @@ export class World {
     ].join("\n");
   }
 
-  /** What really runs of it. */
+  /** The run spec's tasks that actually run in the cluster. */
   tasksOf(specId: PathId): readonly VirtualTask[] {
     const prefix = `${specId.slice(1).replaceAll("/", "_")}.instance-`;
     return this.cluster.alive().filter(({ info }) => info.task_id.value.startsWith(prefix));

@@ -1,4 +1,4 @@
-// Apps as people bring them: what becomes of their fields, and what an update leaves as it was.
+// Normalization of submitted apps, and partial updates.
 import { describe, expect, test } from "vitest";
 import {
   createApp,
@@ -7,7 +7,7 @@ import {
 } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { noPast, Requests, sleep } from "./samples.ts";
 
-describe("older fields say the same as today's", () => {
+describe("deprecated fields are equivalent to their replacements", () => {
   const bridge = { mode: "container/bridge" };
   const mapping = { containerPort: 0, labels: {}, protocol: "tcp", servicePort: 0 };
   const image = { type: "DOCKER", docker: { image: "i" } };
@@ -43,7 +43,7 @@ describe("older fields say the same as today's", () => {
       { container: { ...image, docker: { image: "i", network: "NONE" } } },
       "unsupported docker network type NONE",
     ],
-  ])("but not both: %j", (fields, message) => {
+  ])("rejects conflicting fields: %j", (fields, message) => {
     expect(JSON.stringify(new Requests().post({ id: "a", ...sleep, ...fields }))).toContain(message);
   });
 });
@@ -51,7 +51,7 @@ describe("older fields say the same as today's", () => {
 describe("an update", () => {
   const env = { A: "1", B: "2" };
 
-  test("leaves fields as they are, and replaces maps and lists whole", () => {
+  test("retains omitted fields, and replaces maps and lists entirely", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep, env, cpus: 2, constraints: [["hostname", "UNIQUE"]] });
     requests.put("/a", { env: { C: "3" }, constraints: [], resourceLimits: { cpus: 4 } });
@@ -61,7 +61,7 @@ describe("an update", () => {
     expect(app).not.toHaveProperty("constraints");
   });
 
-  test("of the scale changes nothing else", () => {
+  test("of the instance count changes nothing else", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep, healthChecks: [{}], ports: [0] });
     const before = requests.app("/a");
@@ -70,7 +70,7 @@ describe("an update", () => {
     expect(requests.app("/a")).toEqual({ ...before, instances: 5, version, versionInfo });
   });
 
-  test("that is not partial gives what is left out its defaults", () => {
+  test("that is not partial resets omitted fields to their defaults", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep, env, cpus: 2 });
     requests.put("/a", { cmd: "sleep 5" }, { partial: false });
@@ -78,7 +78,7 @@ describe("an update", () => {
     expect(requests.app("/a")).not.toHaveProperty("env");
   });
 
-  test("moves an app to a network of its own, with a port for each that it had", () => {
+  test("moves an app to a container network, with one mapping per previous port", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep, ports: [0, 0] });
     requests.put("/a", { networks: [{ mode: "container/bridge" }] });
@@ -86,7 +86,7 @@ describe("an update", () => {
     expect(requests.app("/a")).not.toHaveProperty("portDefinitions");
   });
 
-  test("leads back to an older version, which stands alone", () => {
+  test("rolls back to an earlier version, which cannot be combined with other fields", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep });
     const first = requests.wanted.specs.get("/a");
@@ -104,7 +104,7 @@ describe("an update", () => {
     expect(requests.app("/a")).toMatchObject(sleep);
   });
 
-  test("of what there is not makes it with PUT only", () => {
+  test("creates a missing app only with PUT", () => {
     const requests = new Requests();
     expect(requests.put("/a", sleep, { create: false })).toEqual({ message: "App '/a' does not exist" });
     expect(requests.put("/a", { instances: 2 }, { create: false })?.message).toBe("Object is not valid");
@@ -113,7 +113,7 @@ describe("an update", () => {
   });
 });
 
-test("what Marathon ignores in silence is named, with what was meant", () => {
+test("reports ignored fields with spelling suggestions", () => {
   const body = {
     ...sleep,
     id: "a",
@@ -130,7 +130,7 @@ test("what Marathon ignores in silence is named, with what was meant", () => {
   ]);
 });
 
-test("an app with a persistent volume gives up no volume to start faster", () => {
+test("an app with a persistent volume defaults to strategies that preserve the volume", () => {
   const requests = new Requests({ mesosRole: "services" });
   const volumes = [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }];
   requests.post({ id: "a", ...sleep, container: { type: "MESOS", volumes } });
@@ -142,7 +142,7 @@ test("an app with a persistent volume gives up no volume to start faster", () =>
   });
 });
 
-test.each(["__proto__", "constructor"])("a label may be called %s", (name) => {
+test.each(["__proto__", "constructor"])("accepts a label named %s", (name) => {
   const requests = new Requests();
   requests.post(JSON.parse(`{"id":"a","cmd":"sleep 9","labels":{"${name}":"x"}}`));
   expect(Object.entries(requests.app("/a")?.labels ?? {})).toEqual([[name, "x"]]);

@@ -1,4 +1,4 @@
-// What is no JSON is refused in the words of Marathon's parser.
+// Invalid JSON is rejected with the messages of Marathon's parser.
 import { expect, it } from "vitest";
 import { parseBody } from "../../../../../src/frameworks/services/definitions/index.ts";
 
@@ -19,7 +19,7 @@ it.each([
   ]);
 });
 
-it("a text may be as long as the body, and be cut off with it", () => {
+it("handles a very long string, terminated or not", () => {
   expect(parseBody(`{"a": "${"x".repeat(16_000_000)}"}`).ok).toBe(true);
   const cut = parseBody(`{"a": "${'\\"'.repeat(60_000)}`);
   expect(cut.ok || cut.error.body.details).toContain("expected close marker for Object");

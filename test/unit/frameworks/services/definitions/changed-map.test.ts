@@ -1,4 +1,4 @@
-// A map with changes on top is like one that was copied and changed.
+// An overlay map behaves like a modified copy of its base.
 
 import { expect, test } from "vitest";
 import { ChangedMap, keysOfChanges } from "../../../../../src/frameworks/services/definitions/changed-map.ts";
@@ -7,7 +7,7 @@ import { fc } from "../../../../support/seeded.ts";
 const key = fc.integer({ min: 0, max: 40 });
 const order = fc.record({ key, value: fc.option(fc.integer(), { nil: undefined }), isNew: fc.boolean() });
 
-test("whatever is put and taken away, in layers too", () => {
+test("matches a Map under any sequence of writes, including nested overlays", () => {
   fc.assert(
     fc.property(fc.array(order), (orders) => {
       const plain = new Map([
@@ -33,7 +33,7 @@ test("whatever is put and taken away, in layers too", () => {
   );
 });
 
-test("one that was made of another names its changes alone", () => {
+test("lists only the changed keys relative to its base", () => {
   const old = new Map([
     ["a", 1],
     ["b", 2],

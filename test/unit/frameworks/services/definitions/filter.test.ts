@@ -1,4 +1,4 @@
-// The filters of lists of apps.
+// Filters for app lists.
 import { expect, test } from "vitest";
 import { type AppQuery, appFilter } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { Requests, sleep } from "./samples.ts";
@@ -29,6 +29,6 @@ test.each([
   expect(isShown(query)).toBe(expected);
 });
 
-test.each(["==", "a==", "a in", "a in (", ",", "a,", "a b"])("%j is no selector", (label) => {
+test.each(["==", "a==", "a in", "a in (", ",", "a,", "a b"])("rejects the label selector %j", (label) => {
   expect(isShown({ label })).toContain(`Can not parse label selector ${label}. Reason: `);
 });

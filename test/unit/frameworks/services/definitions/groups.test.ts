@@ -1,4 +1,4 @@
-// Trees of apps: what a group's update replaces, what it leaves, and what may not stand side by side.
+// Group updates: replacement of subtrees, id conflicts, dependency cycles and roles.
 import { describe, expect, test } from "vitest";
 import { createGroup, patchGroup, remove } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { noPast, Requests, sleep } from "./samples.ts";
@@ -9,7 +9,7 @@ function idsOf({ wanted }: Requests) {
   return { specs: [...wanted.specs.keys()].sort(), groups: [...wanted.groups.keys()].sort() };
 }
 
-test("a tree becomes apps with absolute ids and dependencies", () => {
+test("flattens a tree into apps with absolute ids and dependencies", () => {
   const requests = new Requests();
   const db = { id: "db", ...sleep };
   const web = { id: "web", ...sleep, dependencies: ["../data/db", "/x"] };
@@ -25,7 +25,7 @@ test("a tree becomes apps with absolute ids and dependencies", () => {
   expect(requests.app("/shop/front/web")?.dependencies).toEqual(["/shop/data/db", "/x"]);
 });
 
-test("lists replace what they leave out, but for pods; without a list all stays", () => {
+test("deletes apps and groups that a list omits, but not pods, and changes nothing without a list", () => {
   const requests = new Requests();
   requests.putGroup("/g", {
     apps: [
@@ -41,7 +41,7 @@ test("lists replace what they leave out, but for pods; without a list all stays"
   expect(idsOf(requests)).toEqual({ specs: ["/g/b", "/g/p"], groups: ["/", "/g"] });
 });
 
-test("a group is scaled, deleted and led back whole", () => {
+test("scales, deletes and rolls back an entire group", () => {
   const requests = new Requests();
   requests.putGroup("/g", {
     apps: [{ id: "a", ...sleep, instances: 3 }],
@@ -58,8 +58,8 @@ test("a group is scaled, deleted and led back whole", () => {
   expect(requests.putGroup("/g", { version, scaleBy: 2 })?.details).toHaveLength(2);
 });
 
-describe("ids exclude each other", () => {
-  test("a group's and an app's, unless there is nothing in the group", () => {
+describe("id conflicts are rejected", () => {
+  test("between a group and an app, unless the group is empty", () => {
     const requests = new Requests();
     requests.putGroup("/g", {});
     expect(requests.post({ id: "/g", ...sleep })).toBeUndefined();
@@ -67,7 +67,7 @@ describe("ids exclude each other", () => {
     expect(JSON.stringify(requests.post({ id: "/g/a", ...sleep }))).toContain(isTaken);
   });
 
-  test("in a group, which is named by its number", () => {
+  test("inside a group, which the error identifies by index", () => {
     const requests = new Requests();
     requests.post({ id: "/a/b/x", ...sleep });
     expect(requests.postPod({ id: "/a/b/x", ...pod })?.details).toEqual([
@@ -77,7 +77,7 @@ describe("ids exclude each other", () => {
     ]);
   });
 
-  test("a new group's", () => {
+  test("for a new group", () => {
     const requests = new Requests();
     requests.post({ id: "/g/a", ...sleep });
     const create = (id: string) => requests.do(createGroup("/", { id }, noPast, requests.settings))?.message;
@@ -97,7 +97,7 @@ test.each([
     ],
   ],
   ["an app and its own group", [["/g/a", "/g"]]],
-])("circles of dependencies are refused: %s", (_, edges) => {
+])("rejects a dependency cycle: %s", (_, edges) => {
   const requests = new Requests();
   for (const [id] of edges) requests.post({ id, ...sleep });
   const answers = edges.map(([id = "", on]) => requests.put(id, { dependencies: [on] }));
@@ -105,7 +105,7 @@ test.each([
   expect(JSON.stringify(answers.at(-1))).toContain("Dependency graph has cyclic dependencies.");
 });
 
-test("groups that depend on each other are refused when there are apps in them", () => {
+test("rejects mutually dependent groups once they contain apps", () => {
   const requests = new Requests();
   const groups = [
     { id: "a", dependencies: ["/b"], apps: [{ id: "x", ...sleep }] },
@@ -115,7 +115,7 @@ test("groups that depend on each other are refused when there are apps in them",
   expect(requests.post({ id: "/b/y", ...sleep })?.message).toBe("Object is not valid");
 });
 
-test("a group that enforces its role gives it to what is in it", () => {
+test("a group with enforceRole assigns its role to its members", () => {
   const requests = new Requests();
   const enforce = (id: string) => requests.do(patchGroup(id, { enforceRole: true }, requests.settings));
   expect(enforce("/dev")).toEqual({ message: "Group '/dev' does not exist", details: [] });

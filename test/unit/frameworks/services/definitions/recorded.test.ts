@@ -1,4 +1,4 @@
-// Every app and pod that was sent to a real Marathon is taken, changed or refused here as there, to the last field.
+// Replays the app and pod requests recorded from a real Marathon, and compares the results field by field.
 import { expect, test } from "vitest";
 import {
   changeApp,
@@ -16,9 +16,9 @@ import { err, ok, type Result } from "../../../../../src/kernel/result.ts";
 import { type Exchange, exchangesOf } from "../../../../conformance/marathon/recordings.ts";
 import { noPast, Requests } from "./samples.ts";
 
-/** Fields of an answer that say what runs, not what was defined. */
+/** Response fields that describe running tasks instead of the definition. */
 const OF_RUNS = ["tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "deployments"];
-/** Each differs on purpose: test/conformance/marathon/differences.ts says why. */
+/** Intentional differences, explained in test/conformance/marathon/differences.ts. */
 const OTHERWISE = ["create, constraints", "invalid: external volume, two instances"];
 
 function editOf({ request: { body, method, path } }: Exchange, { settings }: Requests) {
@@ -40,7 +40,7 @@ function kindOf(kind: string): "app" | "pod" | "group" {
   return kind === "apps" ? "app" : kind === "pods" ? "pod" : "group";
 }
 
-/** What POST of an app, and POST and PUT of a pod answer; null where the answer says nothing of it. */
+/** Renders the definition in the response to an app POST or a pod POST or PUT. Null if the response has none. */
 function shownBy(requests: Requests, edit: Result<Edit, Refusal>): unknown {
   const spec = edit.ok ? requests.wanted.specs.get(edit.value.ids[0] ?? "") : undefined;
   if (spec === undefined) return null;
@@ -53,7 +53,7 @@ function comparable(body: unknown): unknown {
   return { ...Object.fromEntries(fields), details: sorted("details" in body ? body.details : undefined) };
 }
 
-/** Marathon's faults come in any order. */
+/** Marathon reports violations in no particular order. */
 function sorted(details: unknown): unknown {
   return Array.isArray(details) ? details.map((each) => JSON.stringify(each)).sort() : details;
 }

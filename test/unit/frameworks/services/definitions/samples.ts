@@ -1,4 +1,4 @@
-// Requests about definitions, done one after the other to what shall run.
+// Applies a sequence of definition requests to a desired state.
 import {
   type ChangeAppOptions,
   changeApp,
@@ -22,7 +22,6 @@ export const EMPTY: Wanted = {
 
 export const noPast: Past = { spec: () => undefined, wanted: () => undefined };
 
-/** What shall run, and what was answered to the newest request. */
 export class Requests {
   wanted = EMPTY;
   readonly settings: DefinitionSettings;
@@ -32,7 +31,7 @@ export class Requests {
     this.settings = { ...defaultSettings, ...settings };
   }
 
-  /** @returns the refusal's body, or undefined when it was done */
+  /** @returns the error body, or undefined on success */
   do(edit: Result<Edit, Refusal>): Refusal["body"] | undefined {
     const version = new Date(Date.UTC(2026, 0, 1) + ++this.#count * 1000).toISOString();
     const changed = edit.ok ? edit.value.change(this.wanted, version) : edit;
