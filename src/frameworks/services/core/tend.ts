@@ -198,7 +198,7 @@ export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boo
   const { id } = spec.definition;
   const size = (): number => core.book.instancesOf.get(id)?.size ?? 0;
   let sizeMax: number | undefined;
-  // An instance that waits for its volumes has no task, so `onAgent` does not list it.
+  // An instance that waits for its volumes has no task, so `instancesByAgent` omits it.
   const withVolumes = new Set(
     (isResident(spec) ? instancesOf(core, id) : []).filter(hasVolumes).map(({ place }) => place?.agentId),
   );
