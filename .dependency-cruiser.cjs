@@ -81,7 +81,7 @@ module.exports = {
       name: "core-without-node",
       severity: "error",
       comment: "The pure rooms take time, randomness, disk and network as ports.",
-      from: { path: `^src/(${pure.join("|")})/` },
+      from: { path: [`^src/(${pure.join("|")})/`, "^src/frameworks/runtime/(core|outbox)\\.ts$"] },
       to: { dependencyTypes: ["core"] },
     },
     {

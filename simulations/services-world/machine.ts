@@ -1,9 +1,13 @@
 // A machine with a process of the services. All of it is production's own, the SDK too; sockets, clock and randomness are simulated,
 // and there are no health checks over the network.
+
+import type { ProbeResult } from "../../src/frameworks/runtime/lease.ts";
+import { FrameworkRuntime } from "../../src/frameworks/runtime/runtime.ts";
 import { Store } from "../../src/frameworks/sdk/index.ts";
+import type { Kept } from "../../src/frameworks/services/core/kept.ts";
+import { servicesFramework } from "../../src/frameworks/services/framework.ts";
 import type { Services } from "../../src/frameworks/services/parts.ts";
 import { newPlacement } from "../../src/frameworks/services/placement/place-instance.ts";
-import { ServicesProcess } from "../../src/frameworks/services/process/process.ts";
 import type { Clock, Network, Random } from "../../src/kernel/ports.ts";
 import { Machine } from "../../src/simulation/machines/machine.ts";
 import { membersOf } from "../../src/simulation/machines/master-machine.ts";
@@ -16,11 +20,11 @@ const API_PORT = 8080;
 const PROBE_MS = 2_000;
 
 export class ServicesMachine extends Machine {
-  #process: ServicesProcess | null = null;
+  #process: FrameworkRuntime<Kept, Services> | null = null;
 
   /** If it is the active one. */
   get services(): Services | undefined {
-    return this.#process?.now().services;
+    return this.#process?.core;
   }
 
   protected run(life: Life, clock: Clock, random: Random): void {
@@ -32,14 +36,18 @@ export class ServicesMachine extends Machine {
       onFrame: (frame) => connection.send(frame),
       onClose: () => undefined,
     }));
-    this.#process = new ServicesProcess({
-      ...{ clock, random, address, tracer: this.tracer() },
+    const logger = this.tracer();
+    const services = servicesFramework({
+      logger,
       store: new Store({ masters, name: STORE_NAME, outside }),
-      framework: { masters, outside },
+      scheduler: { masters, outside },
       place: newPlacement(),
       secrets: { find: () => undefined, known: Promise.resolve() },
-      ask: async () => ({ kind: "none", why: "nobody checks here" }),
-      ownName: async () => undefined,
+      probeTask: async () => ({ kind: "none", why: "nobody checks here" }),
+      fetchPrincipal: async () => undefined,
+    });
+    this.#process = new FrameworkRuntime(services, {
+      ...{ clock, random, address, logger },
       newId: () => `${this.name}-${random.uint32()}`,
       probe: (other) => probe(network, clock, other),
     });
@@ -55,15 +63,15 @@ export class ServicesMachine extends Machine {
   }
 }
 
-function probe(network: Network, clock: Clock, address: string): Promise<"answers" | "refused" | "silent"> {
+function probe(network: Network, clock: Clock, address: string): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const connection = network.dial(address, {
-      onFrame: () => end("answers"),
-      onClose: (_reason, isRefused) => end(isRefused === true ? "refused" : "silent"),
+      onFrame: () => end("alive"),
+      onClose: (_reason, isRefused) => end(isRefused === true ? "refused" : "timeout"),
     });
     connection.send(new Uint8Array(1));
-    const timer = clock.after(PROBE_MS, () => end("silent"));
-    const end = (state: "answers" | "refused" | "silent"): void => {
+    const timer = clock.after(PROBE_MS, () => end("timeout"));
+    const end = (state: ProbeResult): void => {
       timer.cancel();
       connection.close();
       resolve(state);

@@ -1,7 +1,8 @@
 // Every principal has its own stores, so `tepui store put` can create a second store with the name of another principal's.
 // This check keeps that from happening unnoticed.
+
+import { fetchPrincipal } from "../frameworks/runtime/master-queries.ts";
 import { outsideOf } from "../frameworks/sdk/real-outside.ts";
-import { ownName } from "../frameworks/services/process/own-name.ts";
 import { tell } from "./terminal.ts";
 
 const STORES_OF_SERVICES = ["marathon", "jobs"];
@@ -15,7 +16,7 @@ export async function checkStoreOwner(
 ): Promise<void> {
   const isOfServices = STORES_OF_SERVICES.includes(store);
   if (owners.includes("") || (owners.length === 0 && !isOfServices)) return;
-  const self = (await ownName(masters, outsideOf())) ?? "";
+  const self = (await fetchPrincipal(masters, outsideOf())) ?? "";
   const other = owners.find((owner) => owner !== self);
   const isNew = !owners.includes(self);
   if (other === undefined) {

@@ -4,21 +4,22 @@ import { hostname } from "node:os";
 import { type Trust, trustFromEnvironment } from "../contract/cluster-request.ts";
 import type { AllowedHost } from "../contract/page-guard.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
-import { JobsProcess } from "../frameworks/jobs/process/process.ts";
+import type { RunningJobs } from "../frameworks/jobs/core/ports.ts";
+import { jobsFramework } from "../frameworks/jobs/framework.ts";
+import { fetchPrincipal, resolvesSecrets } from "../frameworks/runtime/master-queries.ts";
+import { probe } from "../frameworks/runtime/probe.ts";
+import { FrameworkRuntime } from "../frameworks/runtime/runtime.ts";
 import { Store } from "../frameworks/sdk/index.ts";
 import { outsideOf } from "../frameworks/sdk/real-outside.ts";
 import { createServicesApi, type ServicesApi } from "../frameworks/services/api/api.ts";
 import { askMastersBy } from "../frameworks/services/api/ask-masters.ts";
 import { newAsk } from "../frameworks/services/checks/ask.ts";
 import type { DefinitionSettings } from "../frameworks/services/definitions/index.ts";
+import { servicesFramework } from "../frameworks/services/framework.ts";
 import { Secrets } from "../frameworks/services/keeper/secrets.ts";
 import type { Leadership } from "../frameworks/services/parts.ts";
 import { newPlacement } from "../frameworks/services/placement/place-instance.ts";
 import { SERVICES_STORE } from "../frameworks/services/placement/secrets.ts";
-import { ownName } from "../frameworks/services/process/own-name.ts";
-import { probe } from "../frameworks/services/process/probe.ts";
-import { ServicesProcess } from "../frameworks/services/process/process.ts";
-import { resolvesSecrets } from "../frameworks/services/process/resolves-secrets.ts";
 import { addressText } from "../kernel/address.ts";
 import type { Tracer } from "../kernel/ports.ts";
 import { nodeClock } from "./node-clock.ts";
@@ -56,7 +57,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const trust = trustFromEnvironment();
   const tls = await openApiTls(config.apiTls, tracer);
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
-  let jobs: JobsProcess | undefined;
+  let jobs: { readonly core: RunningJobs | undefined } | undefined;
   const outside = outsideOf();
   const store = new Store({ masters, name: SERVICES_STORE });
   const api = createServicesApi({
@@ -71,7 +72,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     ...(tls === null ? {} : { tls: tls.port }),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
-    jobs: () => jobs?.jobs,
+    jobs: () => jobs?.core,
   });
   const address = await listen(api, config);
   const scheme = tls === null ? "http" : "https";
@@ -81,38 +82,42 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     tracer,
     resolvesReferences: () => resolvesSecrets(masters, outside),
   });
-  const common = {
+  const scheduler = {
+    masters,
+    gpus: definitions.features.has("gpu_resources"),
+    info: { webui_url: `${scheme}://${address}` },
+  };
+  const services = servicesFramework({
+    store,
+    scheduler: { ...scheduler, regionAware: true },
+    logger: tracer,
+    secrets,
+    place: newPlacement(),
+    probeTask: newAsk(),
+    fetchPrincipal: () => fetchPrincipal(masters, outside),
+  });
+  const runtime = new FrameworkRuntime(services, {
     clock: nodeClock,
     random: nodeRandom(),
-    tracer,
-    secrets,
-    framework: {
-      masters,
-      gpus: definitions.features.has("gpu_resources"),
-      info: { webui_url: `${scheme}://${address}` },
-    },
-  };
-  jobs = new JobsProcess({ ...common, store: new Store({ masters, name: JOBS_STORE_NAME }) });
-  const services = new ServicesProcess({
-    ...common,
-    framework: { ...common.framework, regionAware: true },
-    store,
-    beside: jobs,
-    newId: randomUUID,
-    place: newPlacement(),
-    ask: newAsk(),
-    ownName: () => ownName(masters, outside),
+    logger: tracer,
     address,
+    newId: randomUUID,
     probe: (other) => probe(other, tls === null ? null : authorityOf(trust)),
   });
-  leadership = services;
-  services.start();
+  jobs = runtime.add(
+    jobsFramework({ store: new Store({ masters, name: JOBS_STORE_NAME }), scheduler, secrets }),
+  );
+  leadership = {
+    now: () => ({ services: runtime.core, address: runtime.leader }),
+    abdicate: () => runtime.abdicate(),
+  };
+  runtime.start();
   tracer.info("services started", { api: address });
   return {
     address,
     async stop() {
       secrets.stop();
-      await services.stop();
+      await runtime.stop();
       await api.close();
     },
   };

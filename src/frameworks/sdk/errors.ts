@@ -12,8 +12,23 @@ export type FrameworkErrorCode =
   /** stop() was called. */
   | "stopped";
 
+/** Why the master ended or rejected a subscription permanently. */
+export type FrameworkErrorReason =
+  /** The framework was torn down or its failover timeout expired. Its id cannot be used again. */
+  | "framework-removed"
+  /** Another scheduler has subscribed with the same framework id. */
+  | "failed-over";
+
+/** The Mesos scheduler API has no error codes. Its fixed messages are translated here, and only here. */
+const REASONS: readonly (readonly [message: string, reason: FrameworkErrorReason])[] = [
+  ["Framework has been removed", "framework-removed"],
+  ["Framework failed over", "failed-over"],
+];
+
 export class FrameworkError extends Error {
   readonly code: FrameworkErrorCode;
+  /** Refines `code` where the cause is known. Test this instead of `message`. */
+  readonly reason: FrameworkErrorReason | undefined;
   /** The HTTP status, where there was one. */
   readonly status: number | undefined;
 
@@ -21,6 +36,7 @@ export class FrameworkError extends Error {
     super(message);
     this.name = "FrameworkError";
     this.code = code;
+    this.reason = REASONS.find(([text]) => message.includes(text))?.[1];
     this.status = status;
   }
 }

@@ -12,7 +12,7 @@ export type {
   TaskState,
   TaskStatus,
 } from "../../contract/types.ts";
-export { FrameworkError, type FrameworkErrorCode } from "./errors.ts";
+export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export { Framework, type FrameworkEvents, type FrameworkOptions } from "./framework.ts";
 export type { HealthQuestion, TaskHealthCheck } from "./health-check.ts";
 export type { Identity } from "./identity.ts";

@@ -135,7 +135,7 @@ export interface Leadership {
 
 export interface Leader {
   /** Set only if this process is the leader. */
-  readonly services?: Services;
+  readonly services?: Services | undefined;
   /** `host:port` of the leader's API. Absent while there is no leader. */
-  readonly address?: string;
+  readonly address?: string | undefined;
 }

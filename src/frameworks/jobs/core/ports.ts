@@ -1,27 +1,17 @@
 // What the core of the jobs needs of others: time, a calendar, a place for each task, the scheduler's connection and the store.
 
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
-import type { Clock, Random } from "../../../kernel/ports.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import type { SchedulerAction } from "../../services/core/actions.ts";
+import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
 import type { OfferRest } from "../../services/parts.ts";
 import type { JobDefinition, Schedule, Work } from "../definitions/types.ts";
 import type { Kept } from "./kept.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 
-export interface JobsPorts {
-  readonly clock: Clock;
-  readonly random: Random;
+export interface JobsPorts extends RuntimePorts<Kept> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
-  /**
-   * Writes the entries of all turns in their order; those of one turn, at most 1,000, all or none. Resolves when they are kept;
-   * called again only then. If it rejects, the core is over, and whoever is active next begins with what is kept.
-   */
-  keep(turns: readonly (readonly Kept[])[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
-  /** Sends a call, if there is a connection; the core waits for no answer. */
-  send(action: SchedulerAction): void;
 }
 
 export interface Calendar {
@@ -85,7 +75,7 @@ export interface RunningJobs {
   /** When the schedule is due next; undefined if it is not any more. */
   next(job: Job, schedule: Schedule): number | undefined;
   /** No timer runs and nothing leaves after it. */
-  stop(): void;
+  stop(cause?: Error): void;
 }
 
 export type JobRefusal =

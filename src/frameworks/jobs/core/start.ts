@@ -1,13 +1,13 @@
 // Brings the core to life: turns one after the other, for what comes in, for what people ask for, and for what is due.
 
 import type { Timer } from "../../../kernel/ports.ts";
-import type { UserRequest } from "../../../kernel/user-request.ts";
+import type { SchedulerAction } from "../../runtime/core.ts";
+import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopRunOf } from "./definitions.ts";
 import type { Kept } from "./kept.ts";
 import { useOffers } from "./launching.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
-import { notActive, Outbox } from "./outbox.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { onSubscribed } from "./reconciling.ts";
 import { restore } from "./restore.ts";
@@ -19,22 +19,26 @@ import { takeStatus } from "./updates.ts";
 export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJobs {
   const { clock } = ports;
   const state = restore(entries, clock.wallMs(), ports);
-  const outbox = new Outbox(ports);
-  /** During `onBehalfOf`. */
-  let requested: UserRequest | undefined;
+  const outbox = new Outbox<Kept, SchedulerAction>({
+    persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
+    send: (actions) => {
+      for (const action of coalesce(actions)) ports.send(action);
+    },
+  });
   let timer: Timer | undefined;
   /** Before the first turn: what a wrong clock had dealt with is found by it. */
   let lastMs = Number.POSITIVE_INFINITY;
 
   function takeTurn<Answer>(work: (turn: Turn) => Answer): Promise<Answer> {
-    if (outbox.isClosed) return Promise.reject(notActive());
+    if (outbox.error !== undefined) return Promise.reject(outbox.error);
     const nowMs = clock.wallMs();
     const turn: Turn = { state, ports, nowMs, kept: [], actions: [] };
     if (nowMs < lastMs) forgetWrongFuture(turn);
     lastMs = nowMs;
     const answer = work(turn);
     sleep();
-    return outbox.add(turn, answer, requested);
+    if (turn.kept.length > 0) outbox.auditCurrentRequest();
+    return outbox.add({ entries: turn.kept, actions: turn.actions }).then(() => answer);
   }
 
   function sleep(): void {
@@ -53,24 +57,24 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
     start: (id, args) => takeTurn((turn) => startJob(turn, id, args)),
     markSucceeded: (id) => takeTurn((turn) => markSucceeded(turn, id)),
     stopRun: (jobId, runId) => takeTurn((turn) => stopRunOf(turn, jobId, runId)),
-    onBehalfOf(request, act) {
-      requested = request;
-      try {
-        return act();
-      } finally {
-        requested = undefined;
-      }
-    },
+    onBehalfOf: (request, act) => outbox.onBehalfOf(request, act),
     next: ({ progress }, schedule) => {
       const through = progress.schedules[schedule.id];
       if (!schedule.enabled || through === undefined) return undefined;
       return ports.calendar.next(schedule, Math.max(through, clock.wallMs()));
     },
-    stop: () => {
+    stop: (cause) => {
       timer?.cancel();
-      outbox.close();
+      outbox.close(cause);
     },
   };
+}
+
+/** Keeps only the last `revive` or `suppress` of a batch: one revive serves many runs. */
+function coalesce(actions: readonly SchedulerAction[]): readonly SchedulerAction[] {
+  const last = actions.findLast(({ kind }) => kind === "revive" || kind === "suppress");
+  const others = actions.filter(({ kind }) => kind !== "revive" && kind !== "suppress");
+  return last === undefined ? others : [...others, last];
 }
 
 function take(turn: Turn, input: JobsInput): void {

@@ -1,6 +1,6 @@
 // One turn of the core: the state that it changes, and what it leaves to be kept and to be done after that.
 import { heapPush } from "../../../kernel/heap.ts";
-import type { SchedulerAction } from "../../services/core/actions.ts";
+import type { SchedulerAction } from "../../runtime/core.ts";
 import type { Work } from "../definitions/types.ts";
 import type { Kept } from "./kept.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunInHand, Task } from "./model.ts";

@@ -1,10 +1,11 @@
 // The core's working state: the state that readers see, indexes derived from it, and the output of the current core
 // step. A step mutates it in place and outputs entries to persist and actions to run.
 import type { Random } from "../../../kernel/ports.ts";
+import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
 import type { MarathonEvent } from "../parts.ts";
-import type { Action, AskedTask, SchedulerAction } from "./actions.ts";
+import type { Action } from "./actions.ts";
 import { Book } from "./book.ts";
 import type { Kept } from "./kept.ts";
 import { OfferTallies } from "./offer-tally.ts";
@@ -56,7 +57,7 @@ export interface Core {
   /**
    * Tasks to reconcile at the end of the step, batched so that thousands of slow launches do not cause one call each.
    */
-  questions: AskedTask[];
+  questions: TaskRef[];
   /** When each instance's tasks were last reconciled or sent a kill. */
   readonly askedAt: Map<string, number>;
   /** Agents with scheduled maintenance, and the ids of their inverse offers. */

@@ -1,27 +1,15 @@
 // The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
-import type { Clock, Random } from "../../../kernel/ports.ts";
-import type { UserRequest } from "../../../kernel/user-request.ts";
+import type { RuntimePorts } from "../../runtime/core.ts";
 import type { PlaceInstance, Services } from "../parts.ts";
 import type { FindSecret } from "../placement/secrets.ts";
-import type { SchedulerAction } from "./actions.ts";
 import type { Input } from "./inputs.ts";
 import type { Kept } from "./kept.ts";
 
-export interface CorePorts {
-  readonly clock: Clock;
-  readonly random: Random;
+export interface CorePorts extends RuntimePorts<Kept> {
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
   readonly principal?: string;
-  /**
-   * Writes up to 1,000 entries with distinct keys, either atomically or in order. Not called again until it has
-   * resolved.
-   * A rejection stops the core: it runs no more actions, and the next leader recovers from the store.
-   */
-  keep(entries: readonly Kept[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
-  /** Sends a scheduler call if connected. The core does not wait for a response. */
-  send(action: SchedulerAction): void;
 }
 
 /** The services on the leader. */
@@ -29,7 +17,7 @@ export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
   take(input: Input): Promise<void>;
   /** Cancels the timer, stops running actions and rejects pending requests. */
-  stop(): void;
+  stop(cause?: Error): void;
 }
 
 /** @param entries the entire store, in any order */

@@ -1,16 +1,18 @@
 // Drives the core: feeds it inputs and requests, persists the resulting entries, and then runs the actions. Core steps
 // continue during a write, and their entries are batched into the next write.
 
+import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
+import { Outbox } from "../../runtime/outbox.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { ServicesState, Wanted } from "../model.ts";
 import type { Changed, ChangeOptions, Killed, KillOptions, Locked, MarathonEvent } from "../parts.ts";
 import type { Action } from "./actions.ts";
 import { forgetDelay } from "./backoff.ts";
 import { cancelDeployment, changeWanted, killInstances } from "./change.ts";
-import { type Core, type Left, newCore, snapshotOf } from "./core.ts";
+import { type Core, newCore, snapshotOf } from "./core.ts";
 import type { Input } from "./inputs.ts";
 import { type Kept, keyOf } from "./kept.ts";
 import { ENTRIES_AT_ONCE_MAX, TIMER_MS_MAX } from "./limits.ts";
@@ -20,43 +22,26 @@ import { settle, take } from "./step.ts";
 
 export const startServices: StartServices = (ports, entries) => new CoreServices(ports, entries);
 
-interface Part extends Left {
-  /** True for the last part of a core step. */
-  readonly isEnd: boolean;
-}
-
-/** A promise that settles when a core step is persisted. */
-interface Waiter {
-  /** Sequence number of the core step. */
-  readonly step: number;
-  readonly resolve: () => void;
-  readonly reject: (reason: unknown) => void;
-}
-
 class CoreServices implements RunningServices {
   private readonly ports: CorePorts;
   private readonly core: Core;
   private readonly listeners = new Set<(event: MarathonEvent) => void>();
-  private inputs: Input[] = [];
-  /** Output that is not persisted yet, oldest first. */
-  private parts: Part[] = [];
-  /** Number of core steps executed, and number persisted. */
-  private stepsMade = 0;
-  private stepsKept = 0;
-  private waiters: Waiter[] = [];
-  /** Set during `onBehalfOf`. */
-  private requested: UserRequest | undefined;
-  /** Requests that were applied but are not persisted yet. */
-  private readonly requests: UserRequest[] = [];
-  private isWriting = false;
-  /** Set once the core has stopped. */
-  private over: Error | undefined;
+  private readonly outbox: Outbox<Kept, Action>;
+  /** The inputs of this event-loop tick, and the promise that they share. */
+  private pending: { readonly inputs: Input[]; readonly persisted: Deferred<void> } | undefined;
   private timer: Timer | undefined;
   private wakeAt = Number.POSITIVE_INFINITY;
   private shown: ServicesState | undefined;
 
   constructor(ports: CorePorts, entries: Iterable<Kept>) {
     this.ports = ports;
+    this.outbox = new Outbox({
+      persist: (groups, onBehalfOf) => this.persist(groups.flat(), [...onBehalfOf]),
+      send: (actions) => {
+        for (const action of actions) this.send(action);
+      },
+      batchEntriesMax: ENTRIES_AT_ONCE_MAX,
+    });
     this.core = newCore(ports.random, ports);
     this.core.nowMs = ports.clock.wallMs();
     load(this.core, entries);
@@ -101,21 +86,16 @@ class CoreServices implements RunningServices {
   }
 
   resetDelay(specId: PathId): boolean {
-    if (this.over !== undefined) return false;
+    if (this.outbox.error !== undefined) return false;
     return this.finish(() => {
       const wasDelayed = forgetDelay(this.core, specId);
       settle(this.core);
       return wasDelayed;
-    });
+    }).result;
   }
 
   onBehalfOf<Value>(request: UserRequest, act: () => Value): Value {
-    this.requested = request;
-    try {
-      return act();
-    } finally {
-      this.requested = undefined;
-    }
+    return this.outbox.onBehalfOf(request, act);
   }
 
   listen(listener: (event: MarathonEvent) => void): () => void {
@@ -125,90 +105,62 @@ class CoreServices implements RunningServices {
 
   /** Inputs that arrive in the same event-loop tick are handled in one core step. */
   take(input: Input): Promise<void> {
-    if (this.over !== undefined) return Promise.reject(this.over);
-    this.inputs.push(input);
-    if (this.inputs.length === 1) void Promise.resolve().then(() => this.takeAll());
-    return this.kept(this.stepsMade + 1);
+    if (this.outbox.error !== undefined) return Promise.reject(this.outbox.error);
+    if (this.pending === undefined) {
+      this.pending = { inputs: [], persisted: deferred() };
+      void Promise.resolve().then(() => this.takeAll());
+    }
+    this.pending.inputs.push(input);
+    return this.pending.persisted.promise;
   }
 
-  stop(): void {
-    this.end(new Error("this services process is no longer the leader"));
+  stop(cause?: Error): void {
+    this.timer?.cancel();
+    this.outbox.close(cause);
   }
 
   private takeAll(): void {
-    if (this.over !== undefined || this.inputs.length === 0) return;
-    const { inputs } = this;
-    this.inputs = [];
-    this.finish(() => take(this.core, inputs));
+    if (this.pending === undefined) return;
+    const { inputs, persisted } = this.pending;
+    this.pending = undefined;
+    if (this.outbox.error !== undefined) persisted.reject(this.outbox.error);
+    else persisted.resolve(this.finish(() => take(this.core, inputs)).persisted);
   }
 
   /** Handles queued inputs first, to preserve order. */
   private async request<Answer>(decide: () => Answer): Promise<Answer> {
-    if (this.over !== undefined) throw this.over;
+    if (this.outbox.error !== undefined) throw this.outbox.error;
     this.takeAll();
-    const answer = this.finish(() => {
+    const { result, persisted } = this.finish(() => {
       const decided = decide();
       // A rejected request writes nothing.
-      if (this.requested !== undefined && this.core.entries.length > 0) this.requests.push(this.requested);
+      if (this.core.entries.length > 0) this.outbox.auditCurrentRequest();
       settle(this.core);
       return decided;
     });
-    await this.kept(this.stepsMade);
-    return answer;
+    await persisted;
+    return result;
   }
 
-  private finish<Answer>(step: () => Answer): Answer {
+  private finish<Value>(step: () => Value): { readonly result: Value; readonly persisted: Promise<void> } {
     const { core } = this;
     core.nowMs = this.ports.clock.wallMs();
-    const answer = step();
+    const result = step();
     this.shown = undefined;
-    for (const part of core.parts.splice(0)) this.parts.push({ ...part, isEnd: false });
-    this.parts.push({ entries: core.entries, actions: core.actions, isEnd: true });
-    this.stepsMade++;
+    for (const part of core.parts.splice(0)) void this.outbox.add(part);
+    const persisted = this.outbox.add({ entries: core.entries, actions: core.actions });
     core.entries = [];
     core.actions = [];
     this.wake(core.wakes.next());
-    void this.write();
-    return answer;
+    return { result, persisted };
   }
 
-  private kept(step: number): Promise<void> {
-    const kept = new Promise<void>((resolve, reject) => this.waiters.push({ step, resolve, reject }));
-    // Avoids an unhandled rejection if the promise is ignored.
-    kept.catch(() => undefined);
-    return kept;
-  }
-
-  private async write(): Promise<void> {
-    if (this.isWriting) return;
-    this.isWriting = true;
-    // Batches the other steps of this tick into the same write.
-    await Promise.resolve();
-    while (this.over === undefined && this.parts.length > 0) await this.writeSome();
-    this.isWriting = false;
-  }
-
-  /** Writes as many parts as fit in one transaction, so that their actions do not wait for later parts. */
-  private async writeSome(): Promise<void> {
-    let [count, size] = [0, 0];
-    for (const { entries } of this.parts) {
-      if (count > 0 && size + entries.length > ENTRIES_AT_ONCE_MAX) break;
-      count++;
-      size += entries.length;
+  /** Every prefix of the entries is a consistent state, so each entry is a group of its own. */
+  private async persist(entries: readonly Kept[], onBehalfOf: UserRequest[]): Promise<void> {
+    for (const batch of batchesOf(entries)) {
+      const groups = batch.map((entry) => [entry]);
+      await this.ports.persist(groups, onBehalfOf.splice(0));
     }
-    const parts = this.parts.splice(0, count);
-    try {
-      for (const batch of batchesOf(parts.flatMap(({ entries }) => entries)))
-        await this.ports.keep(batch, this.requests.splice(0));
-    } catch (error) {
-      this.end(error instanceof Error ? error : new Error(String(error)));
-    }
-    if (this.over !== undefined) return;
-    this.stepsKept += parts.filter(({ isEnd }) => isEnd).length;
-    for (const { actions } of parts) for (const action of actions) this.send(action);
-    const isKept = this.waiters.findIndex(({ step }) => step > this.stepsKept);
-    const done = this.waiters.splice(0, isKept < 0 ? this.waiters.length : isKept);
-    for (const { resolve } of done) resolve();
   }
 
   private send(action: Action): void {
@@ -217,22 +169,14 @@ class CoreServices implements RunningServices {
   }
 
   private wake(atMs: number | undefined): void {
-    if (this.over !== undefined || atMs === undefined || atMs === this.wakeAt) return;
+    if (this.outbox.error !== undefined || atMs === undefined || atMs === this.wakeAt) return;
     this.timer?.cancel();
     this.wakeAt = atMs;
     const delayMs = Math.min(Math.max(0, atMs - this.core.nowMs), TIMER_MS_MAX);
     this.timer = this.ports.clock.after(delayMs, () => {
       this.wakeAt = Number.POSITIVE_INFINITY;
-      void this.take({ kind: "time" });
+      this.take({ kind: "time" }).catch(() => undefined);
     });
-  }
-
-  private end(reason: Error): void {
-    if (this.over !== undefined) return;
-    this.over = reason;
-    this.timer?.cancel();
-    for (const { reject } of this.waiters) reject(reason);
-    this.waiters = [];
   }
 }
 

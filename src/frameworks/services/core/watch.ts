@@ -3,8 +3,8 @@
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import type { TaskRef } from "../../runtime/core.ts";
 import type { Instance } from "../model.ts";
-import type { AskedTask } from "./actions.ts";
 import { type Core, specOf } from "./core.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
 import { KILL_RETRY_MS, LAUNCH_SILENCE_MS_MAX } from "./limits.ts";
@@ -40,7 +40,7 @@ function askAgain(core: Core, instance: Instance): number {
 }
 
 /** Returns the instance's non-terminal tasks. */
-export function openTasks(instance: Instance): readonly AskedTask[] {
+export function openTasks(instance: Instance): readonly TaskRef[] {
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
   return Object.values(instance.tasks).flatMap(({ id, state = "" }) =>
     isTerminal(state) ? [] : [{ taskId: id, ...agent }],

@@ -8,7 +8,7 @@ import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
 import type { JobDefinition, Schedule, Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
-import type { SchedulerAction } from "../../../../src/frameworks/services/core/actions.ts";
+import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
@@ -105,7 +105,7 @@ export class JobsWorld {
       random: this.random,
       calendar: createCalendar(),
       place,
-      keep: (turns: readonly (readonly Kept[])[]) => this.keep(turns, life),
+      persist: (turns: readonly (readonly Kept[])[]) => this.keep(turns, life),
       send: (action: SchedulerAction) => this.receive(action, life),
     };
     const jobs = startJobs(ports, entries);

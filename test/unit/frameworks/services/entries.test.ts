@@ -1,12 +1,17 @@
 // The core's entries survive a round trip through the store.
 import { expect, test } from "vitest";
+import { CHANGE_KEYS_MAX } from "../../../../src/frameworks/runtime/limits.ts";
+import { StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
 import { type Kept, keyOf } from "../../../../src/frameworks/services/core/kept.ts";
 import { readEntries, textOf } from "../../../../src/frameworks/services/keeper/entries.ts";
-import { newKeeper } from "../../../../src/frameworks/services/keeper/keeper.ts";
-import { CHANGE_KEYS_MAX } from "../../../../src/frameworks/services/keeper/limits.ts";
 import type { Deployment, Instance, RunSpec } from "../../../../src/frameworks/services/model.ts";
 import { STORE_VALUE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
+
+function write(store: MemoryStore, leaseVersion: number, entries: readonly Kept[]): Promise<void> {
+  const groups = entries.map((entry) => [[keyOf(entry), textOf(entry)] as const]);
+  return StoreWriter.forLeaseStore(store, leaseVersion).write(groups);
+}
 
 function specOf(version: string): RunSpec {
   const definition = { id: "/a/web@1", containers: [], role: "*", scaling: { kind: "fixed", instances: 1 } };
@@ -57,7 +62,7 @@ test("reads back every kind of entry, and ignores other keys", async () => {
   const store = new MemoryStore();
   await store.change({ put: { lease: "{}", "secret/x": "no JSON" } });
   const { version = 0 } = (await store.get("lease")) ?? {};
-  await newKeeper(store, version)(all);
+  await write(store, version, all);
   const read = readEntries((await store.list()).entries);
   const sorted = (entries: readonly Kept[]) => entries.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
   expect(sorted(read)).toEqual(sorted(all));
@@ -94,7 +99,7 @@ test("many entries are several changes, in their order", async () => {
   const entries = Array.from({ length: CHANGE_KEYS_MAX + 1 }, (_, i): Kept => {
     return { kind: "wanted", id: `/${i}`, value: "v" };
   });
-  await newKeeper(store, 1)(entries);
+  await write(store, 1, entries);
   expect((await store.get(`wanted//${CHANGE_KEYS_MAX - 1}`))?.version).toBe(2);
   expect((await store.get(`wanted//${CHANGE_KEYS_MAX}`))?.version).toBe(3);
 });

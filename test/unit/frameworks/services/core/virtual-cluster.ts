@@ -9,7 +9,7 @@ import type {
   TaskState,
   TaskStatus,
 } from "../../../../../src/contract/types.ts";
-import type { SchedulerAction } from "../../../../../src/frameworks/services/core/actions.ts";
+import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
 import { isTerminal } from "../../../../../src/kernel/task-states.ts";
 import type { VirtualClock } from "../../../raft/support/virtual-clock.ts";

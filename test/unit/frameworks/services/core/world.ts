@@ -64,11 +64,11 @@ export class World {
         random: seededRandom(`${this.seed}/${this.lives++}`),
         place: newPlacement(),
         secret: () => undefined,
-        keep: (entries) =>
+        persist: (groups) =>
           new Promise((resolve) => {
             this.clock.after(this.writeMs(), () => {
               if (isDead) return;
-              this.write(entries);
+              this.write(groups.flat());
               // The process can crash before it learns that the write succeeded.
               this.clock.after(this.writeMs(), () => void (isDead || resolve()));
             });

@@ -1,25 +1,22 @@
-// One active process of several: whoever dies, hangs or is cut off, there is one whose writes count, and soon.
+// Leader election: when the leader dies, hangs or is partitioned, another process takes over quickly and only its writes succeed.
 import { expect, test } from "vitest";
-import type { Kept } from "../../../../src/frameworks/services/core/kept.ts";
-import { LeaseLost, newKeeper } from "../../../../src/frameworks/services/keeper/keeper.ts";
-import { Lease } from "../../../../src/frameworks/services/keeper/lease.ts";
+import { Lease, type ProbeResult } from "../../../../src/frameworks/runtime/lease.ts";
+import { LeaseLost, StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
-
-type State = "answers" | "refused" | "silent";
 
 class Group {
   readonly clock = new VirtualClock();
   readonly store = new MemoryStore();
-  /** What others find at an address. */
-  readonly states = new Map<string, State>();
-  /** Versions of the leases, by the processes that believe to be active. */
+  /** The probe result for each address. */
+  readonly states = new Map<string, ProbeResult>();
+  /** The lease version of each process that considers itself the leader. */
   readonly active = new Map<string, number>();
   #ids = 0;
 
   async add(address: string): Promise<{ readonly lease: Lease; kill(): void; cutOff(): void }> {
     const { clock, die } = this.clock.ofProcess();
-    this.states.set(address, "answers");
+    this.states.set(address, "alive");
     let isCut = false;
     const store = new Proxy(this.store, {
       get: (target, name, receiver) => {
@@ -33,10 +30,10 @@ class Group {
       clock,
       newId: () => `id-${++this.#ids}`,
       address,
-      probe: (other) => Promise.resolve(this.states.get(other) ?? "silent"),
-      onTaken: (version) => void this.active.set(address, version),
+      probe: (other) => Promise.resolve(this.states.get(other) ?? "timeout"),
+      onAcquired: (version) => void this.active.set(address, version),
       onLost: () => void this.active.delete(address),
-      onTrouble: () => undefined,
+      onError: () => undefined,
     });
     void lease.run();
     await this.clock.advance(0);
@@ -64,7 +61,7 @@ async function groupOfTwo() {
   return { group, one, two };
 }
 
-test("the first is active; the other knows where, and nothing is written while all is well", async () => {
+test("the first process leads, the second knows its address, and an idle group writes nothing", async () => {
   const { group, two } = await groupOfTwo();
   expect(group.names()).toEqual(["one:1"]);
   expect(two.lease.leader).toBe("one:1");
@@ -73,49 +70,49 @@ test("the first is active; the other knows where, and nothing is written while a
   expect((await group.store.list()).revision).toBe(revision);
 });
 
-test("where nobody listens any more another takes over within a second or so", async () => {
+test("a standby takes over in about a second when the leader refuses connections", async () => {
   const { group, one } = await groupOfTwo();
   one.kill();
   expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_100);
 });
 
-test("one that dies while it is asked is not waited for as if it might still live", async () => {
+test("the challenge is shortened when the leader dies during a probe", async () => {
   const { group, one } = await groupOfTwo();
   one.kill();
-  group.states.set("one:1", "silent");
+  group.states.set("one:1", "timeout");
   await group.clock.advance(600);
   expect(await group.store.get("lease/doubt")).toBeDefined();
   group.states.set("one:1", "refused");
   expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_600);
 });
 
-test("one that was too busy to answer, and dies later, is not trusted for having lived then", async () => {
+test("a leader that cleared a challenge and then dies is challenged again at once", async () => {
   const { group, one } = await groupOfTwo();
-  group.states.set("one:1", "silent");
+  group.states.set("one:1", "timeout");
   await group.clock.advance(1_000);
-  group.states.set("one:1", "answers");
+  group.states.set("one:1", "alive");
   await group.clock.advance(5_000);
   expect(group.names()).toEqual(["one:1"]);
   one.kill();
   expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_600);
 });
 
-test("one that is given back is taken at once", async () => {
+test("a released lease is acquired at once", async () => {
   const { group, one } = await groupOfTwo();
   await one.lease.stop();
   await group.clock.advance(0);
   expect(group.names()).toEqual(["two:1"]);
 });
 
-test("one that others cannot reach stays active as long as it answers in the store", async () => {
+test("an unreachable leader keeps the lease as long as it clears challenges", async () => {
   const { group } = await groupOfTwo();
-  group.states.set("one:1", "silent");
+  group.states.set("one:1", "timeout");
   await group.clock.advance(600_000);
   expect(group.names()).toEqual(["one:1"]);
   expect((await group.store.list()).revision).toBeLessThan(50);
 });
 
-test("what starts again at the same address does not wait for itself", async () => {
+test("a process restarted at the same address takes over without probing itself", async () => {
   const group = new Group();
   const before = await group.add("one:1");
   before.kill();
@@ -123,40 +120,40 @@ test("what starts again at the same address does not wait for itself", async () 
   expect(await group.clock.until(() => group.names()[0] === "one:1")).toBeLessThan(1_100);
 });
 
-test("after its turn others are let first, and the lease does not stay free", async () => {
+test("after a release the other processes go first, and the lease does not stay vacant", async () => {
   const { group, one, two } = await groupOfTwo();
-  await one.lease.giveBack(1_000);
+  await one.lease.release(1_000);
   await group.clock.advance(0);
   expect(group.names()).toEqual(["two:1"]);
   two.kill();
   await group.clock.advance(2_000);
   expect(group.names()).toEqual(["one:1"]);
-  await one.lease.giveBack(1_000);
+  await one.lease.release(1_000);
   expect(group.names()).toEqual([]);
   await group.clock.advance(1_000);
   expect(group.names()).toEqual(["one:1"]);
 });
 
-test("nothing of a former active process is written once another has the lease", async () => {
+test("a former leader's writes are rejected once another process holds the lease", async () => {
   const { group, one } = await groupOfTwo();
-  const entry: Kept = { kind: "wanted", id: "/web", value: "v" };
-  const keepOfOne = newKeeper(group.store, group.active.get("one:1") ?? 0);
-  await keepOfOne([entry]);
+  const writerOfOne = StoreWriter.forLeaseStore(group.store, group.active.get("one:1") ?? 0);
+  await writerOfOne.write([[["wanted//web", '"v"']]]);
   one.kill();
   await group.clock.advance(2_000);
-  await expect(keepOfOne([{ ...entry, value: "late" }])).rejects.toThrow(LeaseLost);
+  await expect(writerOfOne.write([[["wanted//web", '"late"']]])).rejects.toThrow(LeaseLost);
   expect((await group.store.get("wanted//web"))?.value).toBe('"v"');
-  await newKeeper(group.store, group.active.get("two:1") ?? 0)([{ ...entry, value: undefined }]);
+  const writerOfTwo = StoreWriter.forLeaseStore(group.store, group.active.get("two:1") ?? 0);
+  await writerOfTwo.write([[["wanted//web", undefined]]]);
   expect(await group.store.get("wanted//web")).toBeUndefined();
 });
 
-test("a process can be stopped when no master answers", async () => {
+test("a process can be stopped when no master responds", async () => {
   const { group, one } = await groupOfTwo();
   one.cutOff();
-  let isOver = false;
+  let isStopped = false;
   void one.lease.stop().then(() => {
-    isOver = true;
+    isStopped = true;
   });
   await group.clock.advance(5_000);
-  expect(isOver).toBe(true);
+  expect(isStopped).toBe(true);
 });

@@ -1,0 +1,60 @@
+// The interface between the runtime and the pure core of a built-in framework.
+import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../contract/types.ts";
+import type { Clock, Random } from "../../kernel/ports.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
+
+/** The runtime's services to a core. An `Entry` is the new value of one store key, or its deletion. */
+export interface RuntimePorts<Entry> {
+  readonly clock: Clock;
+  readonly random: Random;
+  /**
+   * Writes the groups in order, each one atomically. A group has at most 1,000 entries. Must not be called while a write is in
+   * progress; `Outbox` ensures that. A rejection ends the term, and the next term starts from the store's contents.
+   */
+  persist(groups: readonly (readonly Entry[])[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
+  /** Sends a call without waiting for the response. The call is dropped if the scheduler is disconnected. */
+  send(action: SchedulerAction): void;
+}
+
+/** A core during one leadership term. */
+export interface RunningCore {
+  /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
+  take(input: SchedulerInput): Promise<void>;
+  /** Cancels timers, stops sending actions and rejects pending requests, with `cause` if a write failed. Tasks keep running. */
+  stop(cause?: Error): void;
+}
+
+/** Events of the scheduler API. */
+export type SchedulerInput =
+  /** Repeated after every master failover: earlier offers are invalid, and tasks must be reconciled. */
+  | { readonly kind: "subscribed"; readonly frameworkId: string; readonly homeRegion?: string }
+  | { readonly kind: "disconnected" }
+  | { readonly kind: "offers"; readonly offers: readonly Offer[] }
+  | { readonly kind: "rescinded"; readonly offerId: string }
+  /** Agents that are scheduled for maintenance. */
+  | { readonly kind: "inverse-offers"; readonly offers: readonly InverseOffer[] }
+  | { readonly kind: "status"; readonly status: TaskStatus };
+
+/** Calls of the scheduler API. A call can be lost with the connection, so a core reconciles after every subscription. */
+export type SchedulerAction =
+  | {
+      readonly kind: "accept";
+      readonly offerIds: readonly string[];
+      readonly operations: readonly OfferOperation[];
+      readonly refuseSeconds: number;
+    }
+  | { readonly kind: "decline"; readonly offerIds: readonly string[]; readonly refuseSeconds: number }
+  | { readonly kind: "accept-inverse-offers"; readonly offerIds: readonly string[] }
+  /** Without `graceSeconds`, the task's own kill policy applies. */
+  | ({ readonly kind: "kill"; readonly graceSeconds?: number } & TaskRef)
+  /** An empty list requests implicit reconciliation of all tasks. */
+  | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
+  /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */
+  | { readonly kind: "roles"; readonly roles: readonly string[] }
+  | { readonly kind: "revive"; readonly roles: readonly string[] }
+  | { readonly kind: "suppress"; readonly roles: readonly string[] };
+
+export interface TaskRef {
+  readonly taskId: string;
+  readonly agentId?: string;
+}

@@ -1,0 +1,26 @@
+// Limits and timeouts of the framework runtime.
+
+/** Keys in one store change; below the store's own limit. */
+export const CHANGE_KEYS_MAX = 900;
+/** Characters in one store change; below the store's own limit. */
+export const CHANGE_CHARACTERS_MAX = 1024 * 1024;
+/** Between two probes of the leader. Milliseconds. */
+export const LEASE_PROBE_INTERVAL_MS = 500;
+/** The lease is challenged if a probe takes longer. Milliseconds. */
+export const LEASE_PROBE_TIMEOUT_MS = 5_000;
+/** Time for the leader to clear a challenge. Milliseconds. */
+export const CHALLENGE_TIMEOUT_MS = 3_000;
+/** The same, if the leader's address refuses connections. Milliseconds. */
+export const CHALLENGE_REFUSED_TIMEOUT_MS = 500;
+/** Between two challenges of a leader that is alive but unreachable from this process. Milliseconds. */
+export const CHALLENGE_INTERVAL_MS = 30_000;
+/** Before a retry after a store error. Milliseconds. */
+export const STORE_RETRY_MS = 500;
+/** Head start for the other processes after the leader abdicates. Milliseconds. */
+export const ABDICATION_PAUSE_MS = 1_000;
+/** Before a failed framework is restarted under the same lease. Milliseconds. */
+export const RESTART_DELAY_MS = 1_000;
+/** For releasing the lease at shutdown. Milliseconds. */
+export const RELEASE_TIMEOUT_MS = 3_000;
+/** For stopping the frameworks at shutdown. Milliseconds. */
+export const STOP_TIMEOUT_MS = 1_000;

@@ -1,0 +1,153 @@
+// Runs one framework while this process is the leader: recovers the core from the store, then connects it to the masters.
+import type { Clock, Random, Timer, Tracer } from "../../kernel/ports.ts";
+import type { FrameworkError, KeyStore, StoreEntry } from "../sdk/index.ts";
+import type { RunningCore, RuntimePorts } from "./core.ts";
+import { RESTART_DELAY_MS } from "./limits.ts";
+import { errorMessage, Scheduler, type SchedulerSettings } from "./scheduler.ts";
+import { type KeyWrite, LeaseLost, StoreWriter } from "./store-writer.ts";
+
+/** A core must persist the id from the `subscribed` input under this key, as JSON. */
+const FRAMEWORK_ID_KEY = "framework";
+
+/** Everything that a built-in framework supplies to the runtime. */
+export interface BuiltInFramework<Entry, Core> {
+  readonly store: KeyStore;
+  readonly scheduler: SchedulerSettings;
+  encode(entry: Entry): KeyWrite;
+  /** Called at the start of every term. @param stored the whole store, including keys that are not the core's */
+  recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>): Promise<Recovered<Core>>;
+}
+
+export interface Recovered<Core> extends RunningCore {
+  /** The object that the framework's API uses during this term. */
+  readonly core: Core;
+  /** The roles to subscribe with. Offers are suppressed until the core revives them. */
+  readonly roles: readonly string[];
+}
+
+export interface RunnerOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Tracer;
+  /** Set if the framework's store holds the lease. A failure then gives up the lease instead of restarting the framework. */
+  readonly abdicate?: () => void;
+}
+
+export class FrameworkRunner<Entry, Core> {
+  readonly #framework: BuiltInFramework<Entry, Core>;
+  readonly #options: RunnerOptions;
+  /** Undefined while this process is not the leader. */
+  #leaseVersion: number | undefined;
+  #term: { readonly core: Core; stop(): Promise<void> } | undefined;
+  #restart: Timer | undefined;
+  /** Serializes the starts and stops of terms. */
+  #transitions: Promise<void> = Promise.resolve();
+
+  constructor(framework: BuiltInFramework<Entry, Core>, options: RunnerOptions) {
+    this.#framework = framework;
+    this.#options = options;
+  }
+
+  /** Undefined unless this process is the leader and recovery has finished. */
+  get core(): Core | undefined {
+    return this.#term?.core;
+  }
+
+  /** Resolves when the first attempt to start has succeeded or failed. */
+  start(leaseVersion: number): Promise<void> {
+    this.#leaseVersion = leaseVersion;
+    return this.#enqueue(() => this.#startTerm(leaseVersion), leaseVersion);
+  }
+
+  stop(): Promise<void> {
+    this.#leaseVersion = undefined;
+    this.#restart?.cancel();
+    return this.#enqueue(() => this.#stopTerm(), undefined);
+  }
+
+  #enqueue(transition: () => Promise<void>, leaseVersion: number | undefined): Promise<void> {
+    this.#transitions = this.#transitions.then(transition).catch((error) => this.#fail(error, leaseVersion));
+    return this.#transitions;
+  }
+
+  async #startTerm(leaseVersion: number): Promise<void> {
+    if (leaseVersion !== this.#leaseVersion) return;
+    const { store, scheduler: settings } = this.#framework;
+    const { clock, random, logger, abdicate } = this.#options;
+    const writer =
+      abdicate === undefined
+        ? await StoreWriter.claim(store, leaseVersion)
+        : StoreWriter.forLeaseStore(store, leaseVersion);
+    const { entries } = await store.list();
+    const storedId = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
+    const frameworkId = storedId === undefined ? undefined : (JSON.parse(storedId.value) as string);
+    let scheduler: Scheduler | undefined;
+    let writeError: Error | undefined;
+    const recovered = await this.#framework.recover(entries, {
+      clock,
+      random,
+      persist: (groups, onBehalfOf) =>
+        writer.write(this.#encode(groups), onBehalfOf).catch((error: unknown) => {
+          if (error instanceof Error) writeError = error;
+          this.#fail(error, leaseVersion);
+          throw error;
+        }),
+      send: (action) => scheduler?.send(action),
+    });
+    const onFatal = (error: FrameworkError): void => void this.#onFatal(error, writer, leaseVersion);
+    scheduler = new Scheduler({
+      settings,
+      frameworkId,
+      roles: recovered.roles,
+      core: recovered,
+      logger,
+      onFatal,
+    });
+    this.#term = {
+      core: recovered.core,
+      async stop() {
+        recovered.stop(writeError);
+        await scheduler.stop();
+      },
+    };
+    scheduler.start();
+    logger.info("framework active", { framework: settings.name, keys: entries.length });
+  }
+
+  /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
+  *#encode(groups: readonly (readonly Entry[])[]): Iterable<readonly KeyWrite[]> {
+    for (const group of groups) yield group.map((entry) => this.#framework.encode(entry));
+  }
+
+  async #stopTerm(): Promise<void> {
+    const term = this.#term;
+    if (term === undefined) return;
+    this.#term = undefined;
+    await term.stop();
+    this.#options.logger.info("framework stopped", { framework: this.#framework.scheduler.name });
+  }
+
+  /** A removed framework cannot subscribe with its id again, so the next term registers a new framework. */
+  async #onFatal(error: FrameworkError, writer: StoreWriter, leaseVersion: number): Promise<void> {
+    if (error.reason === "framework-removed")
+      await writer.write([[[FRAMEWORK_ID_KEY, undefined]]]).catch(() => undefined);
+    this.#fail(error, leaseVersion);
+  }
+
+  #fail(error: unknown, leaseVersion: number | undefined): void {
+    if (leaseVersion !== this.#leaseVersion) return;
+    const { clock, logger, abdicate } = this.#options;
+    const framework = this.#framework.scheduler.name;
+    if (error instanceof LeaseLost) logger.info(error.message, { framework });
+    else logger.error("framework failed", { framework, error: errorMessage(error) });
+    if (leaseVersion === undefined) return;
+    if (abdicate !== undefined) {
+      abdicate();
+      return;
+    }
+    void this.#enqueue(() => this.#stopTerm(), undefined);
+    this.#restart?.cancel();
+    if (!(error instanceof LeaseLost))
+      this.#restart = clock.after(RESTART_DELAY_MS, () => void this.start(leaseVersion));
+  }
+}

@@ -1,0 +1,128 @@
+// Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
+import { assertNever } from "../../kernel/assert.ts";
+import type { Tracer } from "../../kernel/ports.ts";
+import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
+import type { RunningCore, SchedulerAction } from "./core.ts";
+
+export type SchedulerSettings = Omit<FrameworkOptions, "frameworkId" | "idFile" | "roles">;
+
+interface SchedulerOptions {
+  readonly settings: SchedulerSettings;
+  /** Undefined registers a new framework. */
+  readonly frameworkId: string | undefined;
+  readonly roles: readonly string[];
+  readonly core: RunningCore;
+  readonly logger: Tracer;
+  /** The master has rejected the subscription or ended it permanently. */
+  readonly onFatal: (error: FrameworkError) => void;
+}
+
+export class Scheduler {
+  readonly #options: SchedulerOptions;
+  readonly #framework: Framework;
+
+  constructor(options: SchedulerOptions) {
+    const { settings, frameworkId, roles } = options;
+    this.#options = options;
+    this.#framework = new Framework({
+      ...settings,
+      ...(frameworkId === undefined ? {} : { frameworkId }),
+      roles,
+      // The core revives offers when it has tasks to launch.
+      suppressedRoles: roles,
+    });
+  }
+
+  start(): void {
+    const { core, logger, onFatal } = this.#options;
+    this.#framework
+      .on("subscribed", ({ framework_id, master_info }) => {
+        const homeRegion = master_info?.domain?.fault_domain?.region.name;
+        const home = homeRegion === undefined ? {} : { homeRegion };
+        return core.take({ kind: "subscribed", frameworkId: framework_id.value, ...home });
+      })
+      .on("disconnected", ({ reason }) => {
+        logger.info("disconnected from the masters", { reason });
+        return core.take({ kind: "disconnected" });
+      })
+      .on("offers", (offers) => core.take({ kind: "offers", offers }))
+      .on("rescind", (offerId) => core.take({ kind: "rescinded", offerId }))
+      .on("inverseOffers", (offers) => core.take({ kind: "inverse-offers", offers }))
+      .on("update", (status) => core.take({ kind: "status", status }))
+      .on("fatal", onFatal)
+      .on("error", (error) => logger.debug("failed to handle a scheduler event", { error: error.message }));
+    // The `fatal` event reports the same error.
+    this.#framework.start().catch(() => undefined);
+  }
+
+  /** Does not retry: the core reconciles after the next subscription. */
+  send(action: SchedulerAction): void {
+    this.#call(action).catch((error: unknown) => {
+      const isTransient = error instanceof FrameworkError && error.code !== "refused";
+      const fields = { call: action.kind, error: errorMessage(error) };
+      if (isTransient) this.#options.logger.debug("scheduler call lost", fields);
+      else this.#options.logger.warn("scheduler call rejected", fields);
+    });
+  }
+
+  async stop(): Promise<void> {
+    await this.#framework.stop();
+  }
+
+  #call(action: SchedulerAction): Promise<void> {
+    const framework = this.#framework;
+    switch (action.kind) {
+      case "accept": {
+        const accept = { offer_ids: toOfferIds(action), operations: action.operations, ...toFilters(action) };
+        return framework.call({ type: "ACCEPT", accept });
+      }
+      case "decline":
+        return framework.call({
+          type: "DECLINE",
+          decline: { offer_ids: toOfferIds(action), ...toFilters(action) },
+        });
+      case "accept-inverse-offers": {
+        const accept_inverse_offers = { inverse_offer_ids: toOfferIds(action) };
+        return framework.call({ type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers });
+      }
+      case "kill":
+        return framework.call({ type: "KILL", kill: toKillCall(action) });
+      case "reconcile": {
+        const tasks = action.tasks.map(({ taskId, agentId }) => ({
+          task_id: { value: taskId },
+          ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
+        }));
+        return framework.call({ type: "RECONCILE", reconcile: { tasks } });
+      }
+      case "roles":
+        return framework.updatePreferences({ roles: action.roles });
+      case "revive":
+        return framework.revive(action.roles);
+      case "suppress":
+        return framework.suppress(action.roles);
+      default:
+        return assertNever(action);
+    }
+  }
+}
+
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+function toOfferIds({ offerIds }: { readonly offerIds: readonly string[] }) {
+  return offerIds.map((value) => ({ value }));
+}
+
+function toFilters({ refuseSeconds }: { readonly refuseSeconds: number }) {
+  return { filters: { refuse_seconds: refuseSeconds } };
+}
+
+function toKillCall({ taskId, agentId, graceSeconds }: Extract<SchedulerAction, { readonly kind: "kill" }>) {
+  const nanoseconds = graceSeconds === undefined ? undefined : BigInt(Math.round(graceSeconds * 1e9));
+  return {
+    task_id: { value: taskId },
+    ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
+    ...(nanoseconds === undefined ? {} : { kill_policy: { grace_period: { nanoseconds } } }),
+  };
+}

@@ -1,0 +1,84 @@
+// Fenced writes to a framework's store. Every write is conditional on the version of a fencing key, so a former leader cannot
+// write after a new leader has started.
+import type { UserRequest } from "../../kernel/user-request.ts";
+import type { KeyStore } from "../sdk/index.ts";
+import { LEASE_KEY } from "./lease.ts";
+import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
+
+/** Holds the lease version of the current term, in stores other than the lease's. The name is part of the stored format. */
+const TERM_KEY = "turn";
+
+/** An undefined value deletes the key. */
+export type KeyWrite = readonly [key: string, value: string | undefined];
+
+export class LeaseLost extends Error {
+  constructor() {
+    super("another process has become the leader");
+  }
+}
+
+export class StoreWriter {
+  readonly #store: KeyStore;
+  readonly #fence: Readonly<Record<string, number>>;
+
+  /** For the store that holds the lease: the lease itself is the fencing key. */
+  static forLeaseStore(store: KeyStore, leaseVersion: number): StoreWriter {
+    return new StoreWriter(store, { [LEASE_KEY]: leaseVersion });
+  }
+
+  /**
+   * For any other store. A condition cannot span stores, so the term first writes its own fencing key there.
+   * @throws LeaseLost if a later term has started
+   */
+  static async claim(store: KeyStore, leaseVersion: number): Promise<StoreWriter> {
+    const term = await store.get(TERM_KEY);
+    if (term !== undefined && Number(term.value) > leaseVersion) throw new LeaseLost();
+    const claimed = await store.change({
+      expect: { [TERM_KEY]: term?.version ?? 0 },
+      put: { [TERM_KEY]: String(leaseVersion) },
+    });
+    if (!claimed.ok) throw new LeaseLost();
+    return new StoreWriter(store, { [TERM_KEY]: claimed.value.revision });
+  }
+
+  private constructor(store: KeyStore, fence: Readonly<Record<string, number>>) {
+    this.#store = store;
+    this.#fence = fence;
+  }
+
+  /** Writes the groups in order, in as few store changes as possible. A group is never split. @throws LeaseLost */
+  async write(groups: Iterable<readonly KeyWrite[]>, onBehalfOf: readonly UserRequest[] = []): Promise<void> {
+    let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
+    for (const writes of packGroups(groups)) {
+      const result = await this.#store.change({ expect: this.#fence, ...toChange(writes), ...audit });
+      if (!result.ok)
+        throw result.error.kind === "conflict" ? new LeaseLost() : new Error(result.error.message);
+      audit = {};
+    }
+  }
+}
+
+function* packGroups(groups: Iterable<readonly KeyWrite[]>): Iterable<readonly KeyWrite[]> {
+  const writes = new Map<string, string | undefined>();
+  let characters = 0;
+  for (const group of groups) {
+    const length = group.reduce((sum, [key, value = ""]) => sum + key.length + value.length, 0);
+    const isFull =
+      writes.size + group.length > CHANGE_KEYS_MAX || characters + length > CHANGE_CHARACTERS_MAX;
+    if (isFull && writes.size > 0) {
+      yield [...writes];
+      writes.clear();
+      characters = 0;
+    }
+    for (const [key, value] of group) writes.set(key, value);
+    characters += length;
+  }
+  if (writes.size > 0) yield [...writes];
+}
+
+function toChange(writes: readonly KeyWrite[]) {
+  return {
+    put: Object.fromEntries(writes.filter((write): write is [string, string] => write[1] !== undefined)),
+    delete: writes.flatMap(([key, value]) => (value === undefined ? [key] : [])),
+  };
+}
