@@ -1,8 +1,6 @@
-// Four projects: `unit` and `unit-core` are quick; `e2e` starts real processes, and those wait more than they work, so two files run
-// at once; `alone` is about a machine that is busy by itself.
+// `npm test` runs the projects `unit*` and `e2e`; `npm run test:system` runs `system*`.
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { SecondTries } from "./test/support/second-tries.ts";
 
 /**
  * Of the pure rooms, whose modules have no state: files share a process, and so what it has loaded and compiled. One
@@ -13,9 +11,13 @@ const CORE = [
   "test/unit/frameworks/services/core/**/*.test.ts",
   "test/scripts/**/*.test.ts",
 ];
-const ALONE = ["test/e2e/busy-machine.test.ts", "test/e2e/endurance.test.ts"];
-/** Other programs can take the machine away for seconds: that alone fails no run, and the report names each second try. */
-const REAL_PROCESSES = { testTimeout: 180_000, hookTimeout: 120_000, retry: 1 };
+/** These tests saturate the machine, so nothing else runs at the same time. */
+const LOAD_TESTS = ["test/system/load/**/*.test.ts"];
+const REAL_PROCESSES = {
+  globalSetup: "test/support/build-bundle.ts",
+  testTimeout: 180_000,
+  hookTimeout: 120_000,
+};
 
 /** Whole simulations take longest: begun last, they would keep one core waiting for the other. */
 class SimulationsFirst extends BaseSequencer {
@@ -28,7 +30,6 @@ class SimulationsFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    reporters: ["default", new SecondTries()],
     sequence: { sequencer: SimulationsFirst },
     // Else one core does nothing while the quick tests run.
     maxWorkers: "100%",
@@ -46,7 +47,6 @@ export default defineConfig({
         test: {
           name: "e2e",
           include: ["test/e2e/**/*.test.ts", "test/conformance/**/*.test.ts"],
-          exclude: ALONE,
           maxWorkers: 2,
           sequence: { groupOrder: 1 },
           ...REAL_PROCESSES,
@@ -54,8 +54,18 @@ export default defineConfig({
       },
       {
         test: {
-          name: "alone",
-          include: ALONE,
+          name: "system",
+          include: ["test/system/**/*.test.ts"],
+          exclude: LOAD_TESTS,
+          maxWorkers: 2,
+          sequence: { groupOrder: 1 },
+          ...REAL_PROCESSES,
+        },
+      },
+      {
+        test: {
+          name: "system-load",
+          include: LOAD_TESTS,
           fileParallelism: false,
           ...REAL_PROCESSES,
         },

@@ -1,5 +1,5 @@
 // `npm run chaos -- --minutes N [--seed S] [--fault TEXT]`: faults on real processes, drawn at random, for so long; the
-// long form of test/e2e/netns.test.ts. Ctrl-C ends it and cleans up.
+// long form of test/system/replication/network-faults.test.ts. Ctrl-C ends it and cleans up.
 
 import { pick, seededRandom } from "../../src/kernel/random.ts";
 import { ensurePrograms } from "../support/programs.ts";

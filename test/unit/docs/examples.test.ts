@@ -1,7 +1,7 @@
-// How the tests of test/e2e/manual find the manual's examples, and which of them they leave out.
+// How the tests of test/system/manual find the manual's examples, and which of them they leave out.
 import { expect, test } from "vitest";
-import { examplesIn, manualExamples } from "../../e2e/manual/examples.ts";
-import { RULES } from "../../e2e/manual/rules.ts";
+import { examplesIn, manualExamples } from "../../system/manual/examples.ts";
+import { RULES } from "../../system/manual/rules.ts";
 
 test("shell blocks and transcripts are split into commands; output and other languages are left out", () => {
   const blocks = ["sh\n# note\na \\\n  b\nc 'x\ny'\ncat <<END\nz\nEND", "\n$ d\noutput", "yaml\nid: web"];

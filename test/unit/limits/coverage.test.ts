@@ -25,7 +25,7 @@ function read(path: string): string {
   return readFileSync(join(import.meta.dirname, path), "utf8");
 }
 
-const here = globSync("*.test.ts", { cwd: import.meta.dirname }).filter(
+const here = globSync(["*.test.ts", "../../system/limits/*.test.ts"], { cwd: import.meta.dirname }).filter(
   (file) => file !== "coverage.test.ts",
 );
 

@@ -198,7 +198,7 @@ const LEFT_OUT = [
   /\/F\/(calls\/(request|teardown)|events\/(error|heartbeat))$/,
   /\/source_slave\/|\/task_unknown$/,
   /^master\/(http_cache_hits|messages_update_slave)$|^allocator\/event_queue_dispatches$/,
-  // Of the log, which this master has not: test/e2e/monitoring.test.ts reads them.
+  // Of the log, which this master has not: test/system/monitoring/monitoring.test.ts reads them.
   /^registrar\//,
 ];
 

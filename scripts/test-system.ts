@@ -1,0 +1,34 @@
+// `npm run test:system`: runs the tests in test/system. As root on Debian it first installs the programs that they need, unless
+// TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones. Arguments go to vitest: `npm run test:system -- web-ui`.
+import { ensurePrograms } from "../test/support/programs.ts";
+import { runVitest } from "./vitest.ts";
+
+const PROGRAMS = [
+  "containerd",
+  "runc",
+  "busybox",
+  "docker-registry",
+  "redis-server",
+  "curl",
+  "dig",
+  "openssl",
+  "ip",
+  "nft",
+  "iptables",
+  "/usr/lib/cni/bridge",
+  "bzip2",
+  "xz",
+  "prometheus",
+  "/usr/bin/chromium",
+  "/usr/lib/python3/dist-packages/marathon",
+  "mvn",
+  "javac",
+] as const;
+
+if (process.env.TEPUI_TEST_NO_INSTALL !== "1") {
+  await ensurePrograms(PROGRAMS).catch((error: Error) => {
+    process.stderr.write(`Cannot run the system tests: ${error.message}\n`);
+    process.exit(1);
+  });
+}
+runVitest(["system*"], process.argv.slice(2));

@@ -1,0 +1,147 @@
+// `tepui exec` on real processes: streams, exit codes, terminals.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
+import { startTepui, tepui } from "../../support/tepui.ts";
+
+let cluster: TestCluster;
+let task: ReturnType<typeof startTepui>;
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ masters: 1, agents: 1 });
+  await cluster.ready();
+  const words = ["run", "--master", cluster.apis.join(), "--name", "web", "--", "exec sleep 1000"];
+  task = startTepui(words);
+  await eventually("the task to run", async () => {
+    const tried = await exec(["true"]);
+    if (tried.code !== 0) throw new Error(`${tried.stderr}${task.stderr()}`);
+    return true;
+  });
+});
+
+afterAll(async () => {
+  task.child.kill("SIGTERM");
+  await cluster.destroy();
+});
+
+const exec = (words: readonly string[], flags: readonly string[] = []) =>
+  tepui(["exec", "--master", cluster.apis.join(), ...flags, "web", ...words]);
+
+test("a command's output and exit code are its own", async () => {
+  const done = await exec(["sh", "-c", 'echo "$NAME"; echo wrong >&2; exit 7'], ["-e", "NAME=a value"]);
+  expect(done).toMatchObject({ code: 7, stdout: "a value\n", stderr: "wrong\n" });
+  expect(await exec(["no-such-program"])).toMatchObject({ code: 1, stdout: "" });
+});
+
+test("what is piped in is read to its end", async () => {
+  const [program = "", ...before] = TEPUI_COMMAND;
+  const child = spawn(program, [...before, "exec", "-i", "--master", cluster.apis.join(), "web", "wc", "-c"]);
+  let output = "";
+  child.stdout.on("data", (bytes) => {
+    output += bytes;
+  });
+  child.stdin.end("x".repeat(3_000_000));
+  expect((await once(child, "exit"))[0]).toBe(0);
+  expect(output.trim()).toBe("3000000");
+});
+
+test("a terminal is one from end to end", async () => {
+  const words = [
+    "exec",
+    "-it",
+    "--master",
+    cluster.apis.join(),
+    "web",
+    "sh",
+    "-c",
+    "tty; stty size; read x; exit $x",
+  ];
+  const session = inTerminal(words);
+  await eventually("the size of the terminal", () => session.shown().includes("31 97"));
+  expect(session.shown()).toContain("/dev/pts/");
+  session.type("5\r");
+  expect(await session.ended).toBe(5);
+});
+
+/** As somebody has it who types it into a terminal of 31 by 97. */
+function inTerminal(words: readonly string[]) {
+  const line = [...TEPUI_COMMAND, ...words].map((word) => `'${word}'`).join(" ");
+  const inner = `stty rows 31 cols 97; exec ${line}`;
+  const child = spawn("script", ["-qefc", inner, "/dev/null"], { env: { ...process.env, SHELL: "/bin/sh" } });
+  let output = "";
+  child.stdout.on("data", (bytes) => {
+    output += bytes;
+  });
+  return {
+    shown: () => output,
+    type: (keys: string) => void child.stdin.write(keys),
+    ended: once(child, "exit").then(([code]) => code as number),
+  };
+}
+
+test("run -it gives a task a terminal, which attach joins and leaves, also while the agent restarts", async () => {
+  const master = ["--master", cluster.apis.join()];
+  const script = 'stty size; printf "name: "; while read x; do echo "<$x>"; [ "$x" = end ] && exit 6; done';
+  const first = inTerminal(["run", "-it", "--name", "shell", ...master, "--", script]);
+  await eventually("the prompt", () => first.shown().includes("name: "));
+  expect(first.shown()).toContain("31 97");
+  const second = inTerminal(["attach", ...master, "shell"]);
+  await eventually("the line that was there", () => second.shown().includes("name: "));
+  second.type("two\r");
+  await eventually("it in both terminals", () =>
+    [first, second].every(({ shown }) => shown().includes("<two>")),
+  );
+  second.type("\x10\x11");
+  expect(await second.ended).toBe(0);
+  const [agent] = cluster.agents;
+  await agent?.end("SIGKILL");
+  await eventually("the loss", () => first.shown().includes("the agent is away"));
+  agent?.start();
+  await eventually("its end", async () => {
+    first.type("end\r");
+    return first.shown().includes("<end>");
+  });
+  expect(await first.ended).toBe(6);
+});
+
+test("files go into a task and out of it, under the names that are given", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "tepui-cp-"));
+  const copy = (from: string, to: string) => tepui(["cp", "--master", cluster.apis.join(), from, to]);
+  await mkdir(join(folder, "site/deep"), { recursive: true });
+  await writeFile(join(folder, "site/deep/a & b.txt"), "content\n");
+  expect(await copy(join(folder, "site"), "web:.")).toMatchObject({ code: 0, stderr: "" });
+  expect(await copy("web:site/deep/a & b.txt", join(folder, "back.txt"))).toMatchObject({
+    code: 0,
+    stderr: "",
+  });
+  expect(await readFile(join(folder, "back.txt"), "utf8")).toBe("content\n");
+  expect(await copy("web:nothing", folder)).toMatchObject({ code: 1 });
+  await rm(folder, { recursive: true });
+});
+
+test("run -i joins a task of its own with what is piped in, and ends with its command's code", async () => {
+  const [program = "", ...before] = TEPUI_COMMAND;
+  const words = ["run", "-i", "--master", cluster.apis.join(), "--", "cat; exit 4"];
+  const child = spawn(program, [...before, ...words]);
+  let output = "";
+  child.stdout.on("data", (bytes) => {
+    output += bytes;
+  });
+  child.stdin.end("piped\n");
+  expect((await once(child, "exit"))[0]).toBe(4);
+  expect(output).toBe("piped\n");
+});
+
+test("a task that is stopped ends as killed", async () => {
+  const stopped = await tepui(["stop", "--master", cluster.apis.join(), "web"]);
+  expect(stopped).toMatchObject({ code: 0, stderr: "" });
+  expect(await task.ended).toMatchObject({ stderr: expect.stringContaining("TASK_KILLED") });
+  expect(await exec(["true"])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("does not run any more"),
+  });
+});

@@ -1,0 +1,64 @@
+// The agent is killed with SIGKILL at many moments of launching and ending: nothing is lost, doubled or left behind.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { hasEnded } from "../../../src/frameworks/sdk/index.ts";
+import { chooseRuntime } from "../../../src/host/prepare-runtime.ts";
+import { present } from "../../../src/kernel/assert.ts";
+import { eventually, startTestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { cgroupFolders, leftovers } from "../../support/leftovers.ts";
+import { readInAllRuns } from "../../support/sandboxes.ts";
+
+/** From the launch to the death of the agent. Milliseconds. */
+const MOMENTS = [0, 40, 110, 200, 320];
+
+test.each(["process", "containerd"] as const)("killed at many moments, %s runtime", async (kind) => {
+  const directory = await mkdtemp(join(tmpdir(), "tepui-kills-"));
+  const runtime = await chooseRuntime(kind, directory);
+  const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
+  await cluster.ready();
+  const scheduler = new HandScheduler(cluster, { name: `kills ${kind}` });
+  await scheduler.start();
+  const agent = present(cluster.agents[0], "the cluster has an agent");
+  const image = runtime.image === null ? {} : { image: runtime.image };
+
+  for (const moment of MOMENTS) {
+    const command = `echo ran >> runs; sleep 0.05; exit ${moment % 100}`;
+    await scheduler.launch({ id: `t${moment}`, cpus: 0.1, mem: 32, command, ...image });
+    await new Promise((resolve) => setTimeout(resolve, moment));
+    await agent.end("SIGKILL");
+    agent.start();
+    await cluster.ready();
+  }
+
+  for (const moment of MOMENTS) {
+    const id = `t${moment}`;
+    const end = await eventually(`the end of ${id}`, () => scheduler.statuses.get(id)?.find(hasEnded));
+    const runs = (await readInAllRuns(cluster, id, "runs")).join("");
+    expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(moment % 100)]);
+  }
+  const address = runtime.agentFlags[3] ?? null;
+  const folder = join(cluster.dataDirectory, agent.name);
+  let left: readonly string[] = [];
+  await eventually(
+    "nothing to be left",
+    async () => {
+      left = await leftovers(folder, address);
+      return left.length === 0;
+    },
+    undefined,
+    () => left.join("\n"),
+  );
+  await scheduler.stop();
+  await cluster.destroy();
+  // The agent has left the cluster for good.
+  expect(await cgroupFolders(join(folder, "runtime", kind))).toEqual([]);
+  await runtime.close();
+  await rm(directory, { recursive: true, force: true });
+});
+
+function outcome(code: number): readonly string[] {
+  return [code === 0 ? "TASK_FINISHED" : "TASK_FAILED", `Command exited with status ${code}`, "ran\n"];
+}

@@ -1,0 +1,125 @@
+// An agent is started again with a slip in its flags, or in a copy of its folder, while a task runs: it says what is wrong
+// and ends, the task notices nothing, and put right it goes on as the same agent.
+import { spawn } from "node:child_process";
+import { cp, readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { present } from "../../../src/kernel/assert.ts";
+import {
+  eventually,
+  getJson,
+  startTestCluster,
+  TEPUI_COMMAND,
+  type TestCluster,
+} from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+
+describe("an agent under whose task the flags have changed", () => {
+  let cluster: TestCluster;
+  let scheduler: HandScheduler;
+
+  beforeAll(async () => {
+    cluster = await startTestCluster({ masters: 1, agents: 1 });
+    await cluster.ready();
+    scheduler = new HandScheduler(cluster, { name: "slips" });
+    await scheduler.start();
+    await scheduler.launch({
+      id: "big",
+      cpus: 2,
+      mem: 64,
+      command: "trap 'exit 7' USR2; while :; do sleep 0.05; done",
+    });
+    await scheduler.until("big", "TASK_RUNNING");
+  });
+
+  afterAll(async () => {
+    await scheduler.stop();
+    await cluster.destroy();
+  });
+
+  test("ends with a reason, and goes on when they are right", async () => {
+    const before = await agentIds(cluster);
+    const pid = present(
+      scheduler.statuses.get("big")?.at(-1)?.container_status?.executor_pid,
+      "the status names the process",
+    );
+    const copy = join(cluster.dataDirectory, "copy");
+    const own = join(cluster.dataDirectory, "a1");
+
+    await cp(own, copy, { recursive: true, filter: (path) => !path.endsWith("lock") });
+    const twin = await tryAgent(copy, "cpus:4;mem:1024");
+    expect(twin).toMatchObject({ code: 1, output: expect.stringMatching(/is a copy.* task "big"/) });
+
+    await agent().end("SIGTERM");
+    const slip = await tryAgent(own, "cpus:1;mem:1024");
+    expect(slip).toMatchObject({
+      code: 1,
+      output: expect.stringMatching(/task "big" needs cpus:2; mem:64 and finds cpus:1/),
+    });
+
+    agent().start();
+    await cluster.ready();
+    expect(await agentIds(cluster)).toEqual(before);
+    process.kill(pid, "SIGUSR2");
+    expect((await scheduler.until("big", "TASK_FAILED")).message).toBe("Command exited with status 7");
+    expect(scheduler.states("big")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"]);
+  });
+
+  test("is not disturbed by an agent in a copy of its folder on another machine", async () => {
+    await scheduler.launch({ id: "healthy", cpus: 1, mem: 32, command: "exec sleep 600" });
+    await scheduler.until("healthy", "TASK_RUNNING");
+    const [first = ""] = await agentIds(cluster);
+    const copy = join(cluster.dataDirectory, "elsewhere");
+    await cp(join(cluster.dataDirectory, "a1"), copy, {
+      recursive: true,
+      filter: (path) => !path.endsWith("lock"),
+    });
+    await asOfAnotherMachine(copy);
+    const second = startAgent(copy, "cpus:1;mem:64");
+    const ids = await eventually("both agents", async () => {
+      const found = await agentIds(cluster);
+      return found.length === 2 && found;
+    });
+    expect(ids[0]).toBe(first);
+    second.child.kill("SIGUSR1");
+    expect(await second.ended).toMatchObject({ code: 0 });
+    expect(scheduler.states("healthy")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
+    const log = await readFile(join(cluster.dataDirectory, "logs", "a1.log"), "utf8");
+    expect(log.split('"msg":"registered"').length - 1).toBe(2);
+  });
+
+  const agent = () => present(cluster.agents[0], "the cluster has an agent");
+
+  const tryAgent = (folder: string, resources: string) => startAgent(folder, resources).ended;
+
+  function startAgent(folder: string, resources: string) {
+    const [program = "", ...before] = TEPUI_COMMAND;
+    const words = ["agent", "--master", cluster.apis.join(","), "--port", String(cluster.port + 91)];
+    const child = spawn(program, [...before, ...words, "--work-dir", folder, "--resources", resources]);
+    let output = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (text) => {
+        output += text;
+      });
+    const ended = new Promise<{ code: number | null; output: string }>((resolve) => {
+      child.once("close", (code) => resolve({ code, output }));
+    });
+    return { child, ended };
+  }
+});
+
+/** Nothing that the folder's tasks were launched as runs there. */
+async function asOfAnotherMachine(folder: string): Promise<void> {
+  const books = join(folder, "runtime", "process");
+  const files = await readdir(books, { recursive: true });
+  for (const file of files.filter((each) => each.endsWith("launch.json"))) {
+    const path = join(books, file);
+    const record = JSON.parse(await readFile(path, "utf8")) as object;
+    await writeFile(path, JSON.stringify({ ...record, bootId: "another", cgroups: [] }));
+  }
+}
+
+async function agentIds(cluster: TestCluster): Promise<readonly string[]> {
+  const state = await getJson(`http://${cluster.apis[0]}/state`);
+  return (state as { slaves: { id: string }[] }).slaves.map(({ id }) => id);
+}

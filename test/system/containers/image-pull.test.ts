@@ -1,0 +1,107 @@
+// Tasks whose images lie in a registry: a real one of this machine, asked by a real agent for a real containerd.
+import { randomUUID } from "node:crypto";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
+import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ensurePrograms } from "../../support/programs.ts";
+import { LOGIN, startRegistry, type TestRegistry } from "../../support/registry.ts";
+import { sandboxFile } from "../../support/sandboxes.ts";
+import { tepui } from "../../support/tepui.ts";
+
+/** containerd may have images of earlier runs. */
+const tag = randomUUID();
+let folder: string;
+let archive: string;
+let runtime: PreparedRuntime;
+let registry: TestRegistry;
+let cluster: TestCluster;
+/** `localhost:port`, for which the agent has a login; it has none for 127.0.0.1. */
+let host: string;
+
+beforeAll(async () => {
+  await ensurePrograms(["docker-registry"]);
+  folder = await mkdtemp(join(tmpdir(), "tepui-pull-"));
+  archive = join(folder, "busybox.tar");
+  runtime = await chooseRuntime("containerd", folder);
+  await buildBusyboxArchive(archive);
+  registry = await startRegistry(join(folder, "registry"));
+  host = registry.address.replace("127.0.0.1", "localhost");
+  const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
+  await writeFile(join(folder, "config.json"), JSON.stringify({ auths: { [host]: { auth } } }));
+  await mkdir(join(folder, "hosts", "docker.io"), { recursive: true });
+  // Nothing of this test is asked for outside of this machine.
+  await writeFile(join(folder, "hosts", "docker.io", "hosts.toml"), `server = "http://${host}"\n`);
+  const places = ["--registry-hosts", join(folder, "hosts"), "--docker-config", join(folder, "config.json")];
+  cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: [...runtime.agentFlags, ...places] });
+  await cluster.ready();
+});
+
+afterAll(async () => {
+  await cluster?.destroy();
+  await registry?.stop();
+  await runtime?.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+const run = (image: string) =>
+  tepui(["run", "--master", cluster.apis.join(","), "--image", image, "--", "echo hi from $ARCHITECTURE"]);
+
+test("tepui run --image pulls it for this machine, with the login of config.json and by hosts.toml", async () => {
+  await registry.push(archive, "tepui/busybox", tag);
+  const runs = await Promise.all([run(`${host}/tepui/busybox:${tag}`), run(`tepui/busybox:${tag}`)]);
+  for (const { code, stdout, stderr } of runs) {
+    expect(stdout, stderr).toMatch(/^hi from (?!other)\w+\n$/);
+    expect(code).toBe(0);
+    expect(stderr).toMatch(/Pulling \S+busybox[\s\S]*Pulled \S+busybox\S+ in [\d.]+ s/);
+  }
+});
+
+test("what cannot be pulled fails with the cause", async () => {
+  const { code, stderr } = await run(`${host}/tepui/busybox:none`);
+  expect(stderr).toContain(`${host} has no tag "none" of tepui/busybox`);
+  expect(code).toBe(1);
+  expect((await run(`${registry.address}/tepui/busybox:none`)).stderr).toContain("wants a login");
+});
+
+test("an image may bring its login, where the agent has none", async () => {
+  const scheduler = new HandScheduler(cluster, { name: "logins" });
+  await scheduler.start();
+  await registry.push(archive, "tepui/secret", tag);
+  const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
+  const data = Buffer.from(JSON.stringify({ auths: { [registry.address]: { auth } } }));
+  const config = { type: "VALUE", value: { data } } as const;
+  const docker = { name: `${registry.address}/tepui/secret:${tag}`, config };
+  const container = { type: "MESOS", mesos: { image: { type: "DOCKER", docker } } } as const;
+  await scheduler.launch({ id: "login", cpus: 0.1, mem: 32, command: "true" }, { info: { container } });
+  await scheduler.until("login", "TASK_FINISHED");
+  await scheduler.stop();
+});
+
+test("an image that is there is not asked for, unless the task wants that", async () => {
+  const scheduler = new HandScheduler(cluster, { name: "pulls" });
+  await scheduler.start();
+  const image = `${host}/tepui/moving:${tag}`;
+  const output = async (id: string, container: NonNullable<TaskInfo["container"]>) => {
+    await scheduler.launch({ id, cpus: 0.1, mem: 32, command: "echo $VERSION" }, { info: { container } });
+    await scheduler.until(id, "TASK_FINISHED");
+    return await readFile(await sandboxFile(cluster, id, "stdout"), "utf8");
+  };
+  await registry.push(archive, "tepui/moving", tag, ["VERSION=1"]);
+  expect(await output("first", { type: "DOCKER", docker: { image } })).toBe("1\n");
+  await registry.push(archive, "tepui/moving", tag, ["VERSION=2"]);
+  expect(await output("cached", { type: "DOCKER", docker: { image } })).toBe("1\n");
+  const forced = { image, force_pull_image: true };
+  expect(await output("forced", { type: "DOCKER", docker: forced })).toBe("2\n");
+  const digest = await registry.push(archive, "tepui/moving", tag, ["VERSION=3"]);
+  const uncached = { type: "DOCKER", docker: { name: image }, cached: false } as const;
+  expect(await output("uncached", { type: "MESOS", mesos: { image: uncached } })).toBe("3\n");
+  const byDigest = { image: `${host}/tepui/moving@${digest}` };
+  expect(await output("by-digest", { type: "DOCKER", docker: byDigest })).toBe("3\n");
+  await scheduler.stop();
+});

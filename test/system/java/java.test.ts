@@ -1,0 +1,67 @@
+// The drivers for Java, built and tested by Maven; then a framework that was written for libmesos runs on them unchanged, while the
+// leading master is killed.
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { javaDriver } from "../../../src/host/java-driver.ts";
+import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
+
+const run = promisify(execFile);
+const root = join(import.meta.dirname, "../../..");
+const NUMBERS = 20;
+/** Maven may have to fetch its plugins first. Milliseconds. */
+const BUILD_MS_MAX = 900_000;
+
+let cluster: TestCluster;
+/** Words of `java` before the program's name. */
+let program: readonly string[];
+
+beforeAll(async () => {
+  const build = await once(
+    spawn(process.execPath, [join(root, "scripts/build-java.ts")], { stdio: "inherit" }),
+    "exit",
+  );
+  expect(build, "Maven's output is above").toEqual([0, null]);
+  cluster = await startTestCluster({ masters: 3, agents: 2, cpus: 2 });
+  await cluster.ready();
+  const jar = await javaDriver("shaded-protobuf");
+  const classes = join(cluster.dataDirectory, "classes");
+  const sources = ["Squares.java", "RunOnce.java"].map((name) => join(import.meta.dirname, name));
+  await run("javac", ["-cp", jar, "-d", classes, ...sources]);
+  program = ["-cp", `${jar}:${classes}`, "-XX:TieredStopAtLevel=1"];
+}, BUILD_MS_MAX);
+
+afterAll(() => cluster.destroy());
+
+test("the framework in docs/java.md runs a command", async () => {
+  const { stdout } = await run("java", [...program, "RunOnce", cluster.apis.join(), "true"]);
+  expect(stdout).toContain("TASK_FINISHED");
+});
+
+test("a framework on Mesos' Java interface finishes its work though the leader is killed", async () => {
+  const squares = [...program, "Squares"];
+  const words = [`zk://${cluster.apis[0]}/mesos`, String(NUMBERS), `java ${squares.join(" ")}`];
+  const env = { ...process.env, TEPUI_MASTER: cluster.apis.join() };
+  const child = spawn("java", [...squares, ...words], { env, stdio: ["ignore", "pipe", "inherit"] });
+  const exit = once(child, "exit");
+  const told: string[] = [];
+  for await (const line of createInterface({ input: child.stdout })) {
+    told.push(line);
+    if (isResult(line) && told.filter(isResult).length === NUMBERS / 4)
+      await (await cluster.leader()).end("SIGKILL");
+  }
+  expect(await exit).toEqual([0, null]);
+  const results = Array.from({ length: NUMBERS }, (_, i) => `${i} squared is ${i * i}`);
+  expect(told.filter(isResult).sort()).toEqual(results.sort());
+  // A busy machine may have several elections.
+  expect(new Set(told.filter((line) => !isResult(line)))).toEqual(
+    new Set(["registered", "reregistered", "done"]),
+  );
+});
+
+function isResult(line: string): boolean {
+  return line.includes(" squared is ");
+}

@@ -1,0 +1,34 @@
+// docs/limits.md holds on a running cluster: what is up to a limit passes, what is above it is refused with its name. And a
+// framework with very many tasks can ask about all of them at once.
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { checkLimits } from "../../../scripts/check-limits.ts";
+import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+
+test("each limit that a client can reach is where the page says", async () => {
+  const findings = await checkLimits();
+  expect(findings.filter(({ holds }) => !holds)).toEqual([]);
+  expect(findings.length).toBeGreaterThan(15);
+});
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startTestCluster({ masters: 1, agents: 0 });
+  await cluster.ready();
+});
+afterAll(() => cluster.destroy());
+
+test("one RECONCILE of 50,000 tasks is answered for each", async () => {
+  const scheduler = new HandScheduler(cluster, { name: "many" });
+  await scheduler.start();
+  const count = 50_000;
+  await scheduler.framework.reconcile(Array.from({ length: count }, (_, i) => `t${i}`));
+  await eventually(
+    "all answers",
+    () => scheduler.statuses.size === count,
+    undefined,
+    () => `${scheduler.statuses.size}`,
+  );
+  expect(scheduler.errors).toEqual([]);
+  await scheduler.stop();
+});

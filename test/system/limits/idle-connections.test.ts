@@ -1,0 +1,39 @@
+// Hundreds of connections that do nothing, stop in the middle or never read take nothing from anybody else, and leave nothing
+// behind. `npm run bench:connections` does the same with ten thousand.
+import { once } from "node:events";
+import { readdir } from "node:fs/promises";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { gatherCrowd } from "../../../bench/connections/crowd.ts";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+
+const SIZES = { idle: 300, unfinished: 100, deaf: 30 };
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  cluster = await startTestCluster({ masters: 1, agents: 0 });
+});
+
+afterEach(() => cluster.destroy());
+
+test("a crowd of connections changes nothing for others, and is gone without a trace", async () => {
+  const leader = await cluster.ready();
+  const openFiles = async () => (await readdir(`/proc/${leader.pid()}/fd`)).length;
+  const before = await openFiles();
+  const crowd = await gatherCrowd(leader.api, SIZES);
+  await eventually("all to be connected", async () => (await openFiles()) >= before + 430);
+
+  const weights = { method: "PUT", body: '[{"role":"busy","weight":2}]' };
+  expect((await fetch(`http://${leader.api}/weights`, weights)).status).toBe(200);
+  const long = await fetch(`http://${leader.api}/version`, { headers: { "X-Fill": "x".repeat(33_000) } });
+  expect([long.status, await long.text()]).toEqual([
+    431,
+    "Request line and headers exceed 32768 bytes (REQUEST_HEAD_BYTES_MAX)",
+  ]);
+  const [waited] = crowd.idle;
+  waited?.write("GET /health HTTP/1.1\r\nHost: late\r\n\r\n");
+  expect(String(await once(waited ?? process, "data"))).toContain("200 OK");
+
+  await crowd.leave();
+  await eventually("the master to let go of them", async () => (await openFiles()) <= before + 5);
+  expect(await getJson(`http://${leader.api}/weights`)).toEqual([{ role: "busy", weight: 2 }]);
+});

@@ -1,0 +1,83 @@
+// Dashboards that read the whole cluster without pause do not cost the leader its office: the thread beside it answers them.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { type Stage, setStage } from "../../../bench/pipeline/workloads.ts";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+
+const AGENTS = 20;
+const TASKS_PER_AGENT = 250;
+const ANSWERS = 3;
+
+let cluster: TestCluster;
+let stage: Stage | null = null;
+
+beforeEach(async () => {
+  cluster = await startTestCluster({ masters: 3, agents: 0 });
+});
+
+afterEach(() => {
+  stage?.close();
+  return cluster.destroy();
+});
+
+test("a cluster of 5,000 tasks keeps its leader while ten readers ask for everything again and again", async () => {
+  const { api, name } = await cluster.ready();
+  stage = await setStage(api, { agents: AGENTS, tasksPerAgent: TASKS_PER_AGENT });
+  const before = await termOf(api);
+  const byLeader = await ask(`http://${api}/state`);
+  const state = (accept: string) => () => ask(`http://${api}/api/v1`, { type: "GET_STATE" }, accept);
+  const ways = [
+    state("application/json"),
+    state("application/x-protobuf"),
+    () => ask(`http://${api}/state`),
+    () => subscribe(`http://${api}/api/v1`),
+    () => ask(`http://${api}/api/v1`, { type: "GET_METRICS", get_metrics: {} }),
+  ];
+  await Promise.all([...ways, ...ways].map((read) => readAgain(read)));
+  expect(await termOf(api)).toBe(before);
+  const { get_state } = JSON.parse(await state("application/json")());
+  expect(get_state.get_tasks.tasks.length).toBe(AGENTS * TASKS_PER_AGENT);
+  const log = join(cluster.dataDirectory, "logs", `${name}.log`);
+  await eventually("the thread beside the leader to answer", async () => {
+    expect(await ask(`http://${api}/state`)).toBe(byLeader);
+    return (await readFile(log, "utf8")).includes("list built");
+  });
+  const follower = cluster.apis.find((each) => each !== api);
+  await eventually("a master that follows to answer in the leader's place", async () => {
+    const request = { ...requestOf({ type: "GET_STATE" }, "application/json"), redirect: "manual" } as const;
+    const answer = await fetch(`http://${follower}/api/v1?from=here`, request);
+    const text = await answer.text();
+    return answer.status === 200 && text === (await state("application/json")());
+  });
+});
+
+async function readAgain(read: () => Promise<unknown>): Promise<void> {
+  for (let i = 0; i < ANSWERS; i++) await read();
+}
+
+async function ask(url: string, call?: object, accept = "application/json"): Promise<string> {
+  const answer = await fetch(url, call === undefined ? {} : requestOf(call, accept));
+  expect(answer.status).toBe(200);
+  return answer.text();
+}
+
+/** Until the state is there, as a dashboard whose page is loaded anew. */
+async function subscribe(url: string): Promise<void> {
+  const answer = await fetch(url, requestOf({ type: "SUBSCRIBE" }, "application/json"));
+  let text = "";
+  for await (const piece of answer.body ?? []) {
+    text += Buffer.from(piece).toString("latin1");
+    if (text.endsWith('{"type":"HEARTBEAT"}')) break;
+  }
+  expect(text).toContain('"type":"SUBSCRIBED"');
+}
+
+function requestOf(call: object, accept: string): RequestInit {
+  const headers = { "Content-Type": "application/json", Accept: accept };
+  return { method: "POST", headers, body: JSON.stringify(call) };
+}
+
+async function termOf(api: string): Promise<number> {
+  return ((await getJson(`http://${api}/tepui/v1/status`)) as { readonly term: number }).term;
+}

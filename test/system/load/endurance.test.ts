@@ -1,0 +1,23 @@
+// The run of `npm run endure` in small.
+import { expect, test } from "vitest";
+import { endure } from "../../endurance/endure.ts";
+
+test("a busy cluster keeps every task through dashboards, jobs, jumping clocks, wrong flags and a killed leader", async () => {
+  const report = await endure({
+    seconds: 1,
+    idleTasks: 1_000,
+    realTasks: 10,
+    jobTasks: 200,
+    dashboards: 2,
+    busyLoops: 2,
+    say: () => undefined,
+  });
+  expect(report).toMatchObject({
+    complaints: [],
+    leadersGivenUp: 0,
+    leadersKilled: 1,
+    wrongFlagsRefused: 1,
+  });
+  expect(report.jobs).toBeGreaterThan(0);
+  expect(report.answersRead).toBeGreaterThan(0);
+});

@@ -1,0 +1,173 @@
+// What watches a cluster finds what it reads: a real Prometheus with the rules that the package ships, the dashboard, and the
+// programs that were written for Mesos.
+import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ensurePrograms } from "../../support/programs.ts";
+import { READ_OF_AGENTS, READ_OF_MASTERS } from "./mesos-collectors.ts";
+import { panelQueries, seriesOf } from "./queries.ts";
+
+const SHIPPED = join(import.meta.dirname, "../../../monitoring");
+let cluster: TestCluster;
+let folder: string;
+let targets: { readonly masters: string; readonly agents: string };
+
+beforeAll(async () => {
+  await ensurePrograms(["prometheus"]);
+  folder = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
+  cluster = await startTestCluster({ masters: 3, agents: 1 });
+  const { api } = await cluster.ready();
+  targets = { masters: api, agents: cluster.agents[0]?.api ?? "" };
+});
+
+afterAll(async () => {
+  await cluster.destroy();
+  await rm(folder, { recursive: true, force: true });
+});
+
+test("exporters and plug-ins for Mesos find each name that they ask for", async () => {
+  const names = async (address: string) =>
+    Object.keys((await getJson(`http://${address}/metrics/snapshot?timeout=4secs`)) as object);
+  expect(await names(targets.masters)).toEqual(expect.arrayContaining([...READ_OF_MASTERS]));
+  expect(await names(targets.agents)).toEqual(expect.arrayContaining([...READ_OF_AGENTS]));
+});
+
+test("what is exposed has no fault for promtool, and is all that dashboard and alerts ask for", async () => {
+  const exposed = await Promise.all(Object.values(targets).map(metricsOf));
+  for (const text of exposed) await promtool(["check", "metrics"], text);
+  const known = new Set(exposed.join("\n").match(/(?<=^# TYPE )\w+/gm));
+  const asked = await Promise.all(
+    ["grafana.json", "alerts.yml"].map((name) => readFile(join(SHIPPED, name), "utf8")),
+  );
+  const names = new Set(asked.join("\n").match(/\b(tepui|process)_[a-z_]+/g));
+  expect(names.size).toBeGreaterThan(40);
+  const parts = /_(bucket|count|sum)$/;
+  expect([...names].filter((name) => !known.has(name) && !known.has(name.replace(parts, "")))).toEqual([]);
+});
+
+test("each alert fires for what it is meant for, and for nothing less", async () => {
+  await promtool(["check", "config", join(SHIPPED, "prometheus.yml")]);
+  await promtool(["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
+});
+
+test("Prometheus has an answer for each panel, and the series that each alert looks at", async () => {
+  const port = cluster.port + 99;
+  const scheduler = new HandScheduler(cluster, { name: "seen", roles: ["seen"] });
+  await scheduler.start();
+  const prometheus = await startPrometheus(port);
+  try {
+    await giveItSomething(scheduler);
+    const dashboard = await readFile(join(SHIPPED, "grafana.json"), "utf8");
+    const { groups } = (await getData(port, "rules")) as RuleGroups;
+    const alerts = groups.flatMap(({ rules }) => rules);
+    expect(alerts.length).toBeGreaterThan(10);
+    const asked = [
+      ...panelQueries(dashboard),
+      ...alerts.flatMap(({ name, query }) => seriesOf(query).map((series) => [name, series] as const)),
+    ];
+    // Without certificates and tokens nothing here is about to expire.
+    let empty = asked.filter(([, query]) => !query.includes("tepui_expires_in_seconds"));
+    await eventually(
+      "an answer to each query",
+      async () => {
+        const counts = await Promise.all(empty.map(([, query]) => countOf(port, query)));
+        empty = empty.filter((_, i) => counts[i] === 0);
+        return empty.length === 0;
+      },
+      undefined,
+      () => JSON.stringify(empty),
+    );
+    expect(await countOf(port, "up == 1")).toBe(cluster.masters.length + cluster.agents.length);
+  } finally {
+    await ended(prometheus);
+    await scheduler.stop();
+  }
+});
+
+interface RuleGroups {
+  readonly groups: readonly {
+    readonly rules: readonly { readonly name: string; readonly query: string }[];
+  }[];
+}
+
+async function startPrometheus(port: number): Promise<ChildProcess> {
+  const jobs = { masters: cluster.apis, agents: cluster.agents.map(({ api }) => api) };
+  // Its configuration may be JSON, which is YAML too.
+  const config = {
+    global: { scrape_interval: "1s", scrape_timeout: "1s", evaluation_interval: "1s" },
+    rule_files: [join(SHIPPED, "alerts.yml")],
+    scrape_configs: Object.entries(jobs).map(([kind, targets]) => ({
+      job_name: `tepui-${kind}`,
+      static_configs: [{ targets }],
+    })),
+  };
+  await writeFile(join(folder, "prometheus.yml"), JSON.stringify(config));
+  const words = [
+    `--config.file=${folder}/prometheus.yml`,
+    `--storage.tsdb.path=${folder}/data`,
+    `--web.listen-address=127.0.0.1:${port}`,
+  ];
+  const prometheus = spawn("prometheus", words, { stdio: "ignore" });
+  await eventually("Prometheus to have its rules", async () => {
+    const { groups } = (await getData(port, "rules")) as RuleGroups;
+    return groups.length > 0;
+  });
+  return prometheus;
+}
+
+/** A task that runs and one that has ended, a role with a limit, and a call that is refused. */
+async function giveItSomething(scheduler: HandScheduler): Promise<void> {
+  const { api } = await cluster.ready();
+  const limits = { cpus: { value: 3 }, mem: { value: 900 } };
+  const update_quota = { quota_configs: [{ role: "seen", limits }] };
+  expect(await statusOf(api, { type: "UPDATE_QUOTA", update_quota })).toBe(200);
+  await scheduler.launch({ id: "runs", cpus: 0.1, mem: 32, command: "sleep 600" });
+  await scheduler.launch({ id: "ends", cpus: 0.1, mem: 32, command: "true" });
+  await scheduler.until("runs", "TASK_RUNNING");
+  await scheduler.until("ends", "TASK_FINISHED");
+  const deactivate_agent = { agent_id: { value: "nobody" } };
+  expect(await statusOf(api, { type: "DEACTIVATE_AGENT", deactivate_agent })).toBe(400);
+}
+
+async function statusOf(api: string, call: object): Promise<number> {
+  const headers = { "Content-Type": "application/json" };
+  const answer = await fetch(`http://${api}/api/v1`, { method: "POST", headers, body: JSON.stringify(call) });
+  return answer.status;
+}
+
+async function metricsOf(address: string): Promise<string> {
+  return (await fetch(`http://${address}/metrics`)).text();
+}
+
+/** @throws Error with what it found */
+async function promtool(words: readonly string[], input = ""): Promise<void> {
+  const running = promisify(execFile)("promtool", words);
+  running.child.stdin?.end(input);
+  const { stdout, stderr } = await running;
+  if (words.includes("metrics")) expect(stdout + stderr).toBe("");
+}
+
+async function getData(port: number, path: string): Promise<unknown> {
+  const { data } = (await getJson(`http://127.0.0.1:${port}/api/v1/${path}`)) as { readonly data: unknown };
+  return data;
+}
+
+/** Series in the answer. */
+async function countOf(port: number, query: string): Promise<number> {
+  const { result } = (await getData(port, `query?query=${encodeURIComponent(query)}`)) as {
+    readonly result: readonly unknown[];
+  };
+  return result.length;
+}
+
+function ended(process: ChildProcess): Promise<void> {
+  return new Promise((resolve) => {
+    process.once("exit", () => resolve());
+    process.kill("SIGKILL");
+  });
+}

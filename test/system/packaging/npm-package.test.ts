@@ -1,0 +1,181 @@
+// The packages, installed in an empty folder from what `npm pack` makes, the first of them also from a git URL, and used from
+// there, as their users do.
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { freePorts } from "../../support/cluster.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const run = promisify(execFile);
+let folder: string;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-package-"));
+});
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+/** npm and the package's programs run with the Node that runs the test. */
+function environment(): NodeJS.ProcessEnv {
+  return { ...process.env, PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ""}` };
+}
+
+/** What `npm install` takes: of the main package, of the SDK alone, and of what makes a project. */
+async function archives(): Promise<readonly string[]> {
+  const packages = [".", "./packages/sdk", "./packages/create-tepui"];
+  const words = ["pack", "--silent", "--pack-destination", folder, ...packages];
+  const { stdout } = await run("npm", words, { cwd: root, env: environment() });
+  const { version } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+  const names = [`tepui-${version}.tgz`, `tepui-sdk-${version}.tgz`, `create-tepui-${version}.tgz`];
+  expect(stdout.trim().split("\n").slice(-names.length)).toEqual(names);
+  return names.map((name) => join(folder, name));
+}
+
+/** Of what lies here, committed or not. */
+async function repository(): Promise<string> {
+  const made = join(folder, "repository");
+  await run("git", ["init", "--quiet", made]);
+  const git = [
+    "--git-dir",
+    join(made, ".git"),
+    "--work-tree",
+    root,
+    "-c",
+    "user.name=t",
+    "-c",
+    "user.email=t@t",
+  ];
+  await run("git", [...git, "add", "--all"]);
+  await run("git", [...git, "commit", "--quiet", "--message", "all"], { maxBuffer: 1 << 26 });
+  return `git+file://${made}`;
+}
+
+/** A project that has nothing but the package. */
+async function projectWith(source: string): Promise<string> {
+  const user = await mkdtemp(join(folder, "user-"));
+  const project = { name: "user", private: true, type: "module" };
+  await writeFile(join(user, "package.json"), JSON.stringify(project));
+  await install(user, source);
+  return user;
+}
+
+/** With a scheduler and its test. */
+async function newProject(): Promise<string> {
+  const [tepui = "", sdk = "", creator = ""] = await archives();
+  const words = ["exec", "--yes", "--package", creator, "--", "create-tepui", "my-framework"];
+  await run("npm", words, { cwd: folder, env: environment() });
+  const user = join(folder, "my-framework");
+  await install(user, tepui, sdk);
+  return user;
+}
+
+async function install(user: string, ...sources: readonly string[]): Promise<void> {
+  const words = ["install", "--silent", "--no-audit", "--no-fund", ...sources];
+  await run("npm", words, { cwd: user, env: environment() });
+}
+
+/**
+ * Name and content of each file of the installed package, without what its first runs have left, and without the Java drivers,
+ * which are in it where somebody has built them.
+ */
+async function contentOf(user: string): Promise<ReadonlyMap<string, string>> {
+  const installed = join(user, "node_modules", "tepui");
+  const all = await readdir(installed, { recursive: true, withFileTypes: true });
+  const paths = all
+    .filter((each) => each.isFile())
+    .map(({ parentPath, name }) => relative(installed, join(parentPath, name)));
+  const contents = paths
+    .filter((path) => !/^dist\/(\.cache|java)\//.test(path))
+    .map(async (path) => {
+      const bytes = await readFile(join(installed, path));
+      return [path, createHash("sha256").update(bytes).digest("hex")] as const;
+    });
+  return new Map((await Promise.all(contents)).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+describe("installed from the packed archive", () => {
+  let user: string;
+  const inUser = (program: string, ...words: string[]) =>
+    run(program, words, { cwd: user, env: environment() });
+
+  beforeAll(async () => {
+    user = await newProject();
+  }, 400_000);
+
+  test("the command knows its version, explains itself and runs the main job", async () => {
+    const { stdout: version } = await inUser("npx", "tepui", "--version");
+    expect(version).toMatch(/^\d+\.\d+\.\d+\n$/);
+    const { stdout: help } = await inUser("npx", "tepui", "master", "--help");
+    expect(help).toContain("--data-dir");
+    const port = String(await freePorts());
+    const words = ["--once", "--port", port, "--runtime", "process"];
+    const { stdout } = await inUser("npx", "tepui", "up", ...words);
+    expect(stdout).toContain("all 40 tasks finished");
+  }, 300_000);
+
+  test("a framework author imports the SDK, with its types", async () => {
+    const program =
+      'import { Framework, runTasks } from "tepui/sdk"; console.log(typeof Framework, typeof runTasks);';
+    await writeFile(join(user, "framework.js"), program);
+    const { stdout } = await inUser(process.execPath, "framework.js");
+    expect(stdout).toBe("function function\n");
+    const wrong = 'import { Framework } from "tepui/sdk"; new Framework({ masters: [5050], name: "typed" });';
+    await writeFile(join(user, "typed.ts"), wrong);
+    const compiler = join(root, "node_modules/typescript-7/bin/tsc");
+    const words = ["--noEmit", "--module", "nodenext", "--types", "", "--skipLibCheck", "typed.ts"];
+    const refused = await inUser(process.execPath, compiler, ...words).catch((error: unknown) => error);
+    expect(refused).toMatchObject({
+      stdout: expect.stringMatching(/^typed\.ts\(1,\d+\): error TS2322: [^\n]*\n$/),
+    });
+  });
+
+  test("the scheduler of a new project passes its test", async () => {
+    const { stdout } = await inUser("npm", "test", "--", "--test-reporter=tap", "--test-name-pattern=seed 1");
+    expect(stdout).toMatch(/^ok \d+ - each item runs once, seed 1$/m);
+  }, 120_000);
+
+  test("the guide's test finds the bug of its scheduler by the seed, and none in the mended one", async () => {
+    const page = await readFile(join(root, "docs", "simulation.md"), "utf8");
+    const [copies = "", program = "", mended = ""] = [...page.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(
+      ([, code = ""]) => code,
+    );
+    const run = async (scheduler: string): Promise<string> => {
+      await writeFile(join(user, "copies.js"), scheduler);
+      await writeFile(
+        join(user, "copies.test.js"),
+        program.replace("[1, 2, 3]", "[3]").replace("seed }", "seed, shrinkFor: 0 }"),
+      );
+      const ended = inUser(process.execPath, "--test", "--test-reporter=tap", "copies.test.js");
+      return (await ended.catch((error: { readonly stdout: string }) => error)).stdout;
+    };
+    const found = await run(copies);
+    expect(found).toMatch(/\d !== 3/);
+    expect(found).toMatch(/simulation: seed "3", \d+ faults?.*\n\s+\{ fault: "/);
+    const old = / {2}async #updated\(status\) \{[\s\S]*?\n {2}\}\n/;
+    expect(copies).toMatch(old);
+    expect(await run(copies.replace(old, () => mended))).toContain("\nok 1 ");
+  }, 120_000);
+
+  test("a git URL gives the same, file by file", async () => {
+    const byGit = await projectWith(await repository());
+    expect(await contentOf(byGit)).toEqual(await contentOf(user));
+  }, 400_000);
+
+  test("holds no sources, tests or recordings", async () => {
+    const held = await readdir(join(user, "node_modules", "tepui"));
+    expect(held.sort()).toEqual([
+      "CHANGELOG.md",
+      "LICENSE",
+      "NOTICE",
+      "README.md",
+      "bin",
+      "dist",
+      "docs",
+      "monitoring",
+      "package.json",
+    ]);
+  });
+});

@@ -1,0 +1,86 @@
+// The wall clock of a master is set wrong and corrected again while it works: nothing that lasts ends sooner or later for it,
+// and what people read is the time that the clock says.
+import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { launcherCommand } from "../../../src/host/launcher.ts";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+
+const HOUR_MS = 3_600_000;
+
+let folder: string;
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-clock-"));
+  await setAhead(0);
+  const clock = pathToFileURL(join(import.meta.dirname, "../../support/jumping-clock.mjs"));
+  clock.searchParams.set("ahead", join(folder, "ahead"));
+  cluster = await startTestCluster({
+    masters: 1,
+    agents: 1,
+    command: launcherCommand(["--import", clock.href]),
+  });
+  await cluster.ready();
+});
+
+afterEach(async () => {
+  await cluster.destroy();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** The processes look at it again and again. */
+async function setAhead(ms: number): Promise<void> {
+  await writeFile(join(folder, "next"), String(ms));
+  await rename(join(folder, "next"), join(folder, "ahead"));
+}
+
+/** Whether it is the master's time, by the date of its answers. */
+async function isTold(ahead: number): Promise<boolean> {
+  const { headers } = await fetch(`http://${cluster.apis[0]}/health`);
+  return isNear(Date.parse(headers.get("date") ?? ""), ahead);
+}
+
+function isNear(ms: number, ahead: number): boolean {
+  return Math.abs(ms - Date.now() - ahead) < HOUR_MS / 2;
+}
+
+interface State {
+  readonly frameworks: readonly {
+    readonly name: string;
+    readonly registered_time: number;
+    readonly tasks: readonly { readonly id: string; readonly state: string }[];
+  }[];
+}
+
+async function frameworkCalled(name: string): Promise<State["frameworks"][number] | undefined> {
+  const state = (await getJson(`http://${cluster.apis[0]}/state`)) as State;
+  return state.frameworks.find((framework) => framework.name === name);
+}
+
+test("a framework that is away keeps its tasks while the clock is set two hours ahead and then back", async () => {
+  const away = new HandScheduler(cluster, { name: "away", failoverTimeoutSeconds: 600 });
+  await away.start();
+  await away.launch({ id: "works", cpus: 0.1, mem: 32, command: "sleep 1000" });
+  await away.until("works", "TASK_RUNNING");
+  await away.framework.stop();
+
+  for (const ahead of [2 * HOUR_MS, -HOUR_MS]) {
+    await setAhead(ahead);
+    await eventually("the clock to be set", () => isTold(ahead));
+    const name = `comes ${ahead}`;
+    const here = new HandScheduler(cluster, { name });
+    await here.start();
+    // A refusal that ends, by the master's own word: offers come again.
+    const offer = await eventually("an offer", () => here.take(() => true));
+    await here.framework.decline([offer], 0.5);
+    await eventually("the next offer", () => here.take(() => true));
+    const registered = (await frameworkCalled(name))?.registered_time ?? 0;
+    expect(isNear(registered * 1_000, ahead)).toBe(true);
+    await here.stop();
+    expect((await frameworkCalled("away"))?.tasks).toMatchObject([{ id: "works", state: "TASK_RUNNING" }]);
+  }
+});

@@ -1,0 +1,133 @@
+// Two of three masters lose a part of their logs. Where the third can prove that nothing is missing, the cluster goes on by
+// itself; where it comes too late, it drops nothing that was committed, and all stop with the reason.
+import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { EXIT } from "../../../src/host/exit-codes.ts";
+import type { LocalProcess } from "../../../src/host/local-cluster.ts";
+import { createNodeDisk } from "../../../src/host/node-disk.ts";
+import { readHardStateFile } from "../../../src/log/index.ts";
+import {
+  caughtUp,
+  eventually,
+  getJson,
+  startTestCluster,
+  statusOf,
+  type TestCluster,
+} from "../../support/cluster.ts";
+import { tepui } from "../../support/tepui.ts";
+
+/** The unit in which a disk keeps or loses a write. */
+const SECTOR_BYTES = 512;
+
+let cluster: TestCluster;
+
+afterEach(() => cluster.destroy());
+
+const folderOf = (master: LocalProcess) => join(cluster.dataDirectory, master.name);
+
+async function segmentOf(master: LocalProcess): Promise<string> {
+  const names = await readdir(join(folderOf(master), "log"));
+  return join(folderOf(master), "log", names.find((name) => name.endsWith(".log")) as string);
+}
+
+async function flipBit(master: LocalProcess): Promise<void> {
+  const path = await segmentOf(master);
+  const bytes = await readFile(path);
+  const at = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / 2);
+  bytes[at] = (bytes[at] as number) ^ 1;
+  await writeFile(path, bytes);
+}
+
+/** The last half of the log becomes zeros, as if it had never reached the disk. */
+async function loseEnd(master: LocalProcess): Promise<void> {
+  const path = await segmentOf(master);
+  const bytes = await readFile(path);
+  const sectors = Math.ceil(bytes.findLastIndex((byte) => byte !== 0) / SECTOR_BYTES);
+  await writeFile(path, bytes.fill(0, Math.floor(sectors / 2) * SECTOR_BYTES));
+}
+
+/** Sets one weight after the other; each is an entry of its own that was acknowledged. */
+async function change(leader: LocalProcess, from: number, to: number): Promise<void> {
+  for (let weight = from; weight <= to; weight++) {
+    const body = JSON.stringify([{ role: "changed", weight }]);
+    const answer = await fetch(`http://${leader.api}/weights`, { method: "PUT", body });
+    expect(answer.status, await answer.text()).toBe(200);
+  }
+}
+
+async function weightAt(master: LocalProcess): Promise<unknown> {
+  return getJson(`http://${master.api}/weights`);
+}
+
+async function killAll(): Promise<void> {
+  await Promise.all(cluster.masters.map((master) => master.end("SIGKILL")));
+}
+
+test("a flipped bit in each of two logs heals by itself if the third master lacks nothing", async () => {
+  cluster = await startTestCluster({ masters: 3, agents: 0 });
+  await change(await cluster.leader(), 1, 8);
+  await caughtUp(cluster);
+  const [one, two] = cluster.masters as [LocalProcess, LocalProcess];
+  await killAll();
+  await Promise.all([flipBit(one), flipBit(two)]);
+  for (const master of cluster.masters) master.start();
+  const leader = await cluster.leader();
+  expect(JSON.stringify(await weightAt(leader))).toContain('"weight":8');
+  await eventually("both to be whole", async () => {
+    const found = await Promise.all(
+      [one, two].map((master) => readHardStateFile(createNodeDisk(folderOf(master)), "log")),
+    );
+    return found.every(({ newest }) => newest?.hardState.healing === false);
+  });
+});
+
+test("a master that is given an older copy of its folder is brought up to date while the cluster is at rest", async () => {
+  cluster = await startTestCluster({ masters: 3, agents: 0 });
+  const leader = await cluster.leader();
+  const old = cluster.masters.find((master) => master !== leader) as LocalProcess;
+  await old.end("SIGTERM");
+  const copy = join(cluster.dataDirectory, "copy");
+  await cp(folderOf(old), copy, { recursive: true });
+  old.start();
+  await change(leader, 1, 8);
+  await caughtUp(cluster);
+  const { appliedIndex } = await statusOf(leader);
+  await old.end("SIGKILL");
+  await rm(folderOf(old), { recursive: true });
+  await cp(copy, folderOf(old), { recursive: true });
+  old.start();
+  await eventually("it to have all", async () => (await statusOf(old)).appliedIndex >= appliedIndex);
+  const said = await readFile(join(cluster.dataDirectory, "logs", `${old.name}.log`), "utf8");
+  expect(said.split("raft.log-lost")).toHaveLength(2);
+});
+
+test("committed entries that two masters have lost are not dropped by the third, and tepui recover keeps them", async () => {
+  cluster = await startTestCluster({ masters: 3, agents: 0 });
+  await change(await cluster.leader(), 1, 8);
+  await caughtUp(cluster);
+  const [one, two, whole] = cluster.masters as [LocalProcess, LocalProcess, LocalProcess];
+  const { commitIndex } = await statusOf(whole);
+  // So long after the last write it is written down how far the cluster had committed.
+  await new Promise((resolve) => setTimeout(resolve, 800));
+  await killAll();
+  await Promise.all([loseEnd(one), loseEnd(two)]);
+  one.start();
+  two.start();
+  const leader = await cluster.leader();
+  const ended = new Map<string, number | null>();
+  cluster.onUnexpectedExit(({ name }, code) => void ended.set(name, code));
+  whole.start();
+  await eventually("both sides to stop", () => ended.has(whole.name) && ended.has(leader.name));
+  expect(new Set(ended.values())).toEqual(new Set([EXIT.diverged]));
+  const said = await readFile(join(cluster.dataDirectory, "logs", `${whole.name}.log`), "utf8");
+  expect(said).toContain("tepui recover");
+  const member = `${whole.name}=127.0.0.1:${Number(whole.api.split(":")[1]) + 2},${whole.api}`;
+  const recovered = await tepui(["recover", "--yes", "--data-dir", folderOf(whole), "--member", member]);
+  expect(recovered.code, recovered.stderr).toBe(EXIT.done);
+  const noted = Number(/Entries up to (\d+) are known/.exec(recovered.stdout)?.[1]);
+  expect(noted).toBeGreaterThanOrEqual(commitIndex);
+  await Promise.all([one.end("SIGKILL"), two.end("SIGKILL")]);
+  whole.start();
+  expect(JSON.stringify(await weightAt(await cluster.leader()))).toContain('"weight":8');
+});

@@ -1,0 +1,123 @@
+// Three masters and an agent, closed to strangers, by what `tepui setup` makes for their machines.
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { trustFromEnvironment } from "../../../src/contract/cluster-request.ts";
+import { Store } from "../../../src/frameworks/sdk/index.ts";
+import { eventually, freePorts } from "../../support/cluster.ts";
+import { type Ended, type Running, startTepui, tepui } from "../../support/tepui.ts";
+
+let folder: string;
+let admin: Readonly<Record<string, string>>;
+const running: Running[] = [];
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-setup-"));
+  const port = await freePorts();
+  const masters = [0, 10, 20].map((step) => `127.0.0.1:${port + step}`).join(",");
+  const made = await setup("--masters", masters, "--agents", `127.0.0.1:${port + 1}`);
+  expect(made).toMatchObject({ code: 0, stdout: expect.stringContaining("tepui master --config") });
+  expect(made.stdout).toContain("TEPUI_KEY=services.key tepui services --config services.json");
+  for (const id of ["m1", "m2", "m3"]) start("master", id, "--data-dir");
+  start("agent", "a1", "--work-dir");
+  startServices(port + 9);
+  admin = await variablesIn(join(folder, "trial", "admin", "env"));
+});
+
+afterAll(async () => {
+  for (const { child } of running) child.kill("SIGTERM");
+  await Promise.all(running.map(({ ended }) => ended));
+  await rm(folder, { recursive: true, force: true });
+});
+
+function setup(...words: string[]): Promise<Ended> {
+  return tepui(["setup", "trial", ...words], { cwd: folder });
+}
+
+function start(what: string, name: string, dataFlag: string): void {
+  const words = [
+    what,
+    "--config",
+    `${what}.json`,
+    "--listen",
+    "127.0.0.1",
+    dataFlag,
+    join(folder, `${name}-data`),
+  ];
+  running.push(startTepui(words, { cwd: join(folder, "trial", name) }));
+}
+
+/** As its unit file says, but for what is another here than on machines of their own. */
+function startServices(port: number): void {
+  const own = { TEPUI_CA: "ca.pem", TEPUI_CERT: "services.pem", TEPUI_KEY: "services.key" };
+  const words = ["services", "--config", "services.json", "--listen", "127.0.0.1", "--port", String(port)];
+  running.push(startTepui(words, { cwd: join(folder, "trial", "m1"), env: own }));
+}
+
+/** As a shell reads them. */
+async function variablesIn(file: string): Promise<Readonly<Record<string, string>>> {
+  const lines = (await readFile(file, "utf8")).matchAll(/^export (\w+)='(.*)'$/gm);
+  return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
+}
+
+test("the cluster runs what its admin asks for, and answers nobody else", async () => {
+  await eventually("the agent", async () => {
+    const { code, stdout } = await tepui(["agents", "list", "--json"], { env: admin });
+    return code === 0 && JSON.parse(stdout).length === 1;
+  });
+  expect(await tepui(["run", "echo closed"], { env: admin })).toMatchObject({ code: 0, stdout: "closed\n" });
+  const tls = trustFromEnvironment(admin) ?? {};
+  const store = new Store({ masters: admin.TEPUI_MASTER ?? "", name: "trial", tls });
+  const kept = await store.change({ put: { password: { value: "sesame", secret: true } } });
+  expect(kept).toMatchObject({ ok: true });
+  const shown = await tepui(["store", "get", "trial", "password"], { env: admin });
+  expect(shown).toMatchObject({ code: 0, stdout: "sesame\n" });
+  const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...stranger } = admin;
+  expect(await tepui(["state"], { env: stranger })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("only to those it knows"),
+  });
+});
+
+test("its services are those of its admin, too, and nobody else's", async () => {
+  const words = ["service", "run", "--name", "web", "--cpus", "0.1", "exec sleep 600"];
+  expect(await tepui(words, { env: admin })).toMatchObject({ code: 0 });
+  const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...stranger } = admin;
+  const port = /https:\S+/
+    .exec(running.at(-1)?.stdout() ?? "")?.[0]
+    .split(":")
+    .at(-1);
+  expect(await tepui(["service", "ls", "--services", `127.0.0.1:${port}`], { env: stranger })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("only to those it knows"),
+  });
+});
+
+test("a machine with a master and an agent has a folder for each", async () => {
+  const unit = await readFile(join(folder, "trial", "a1", "tepui-agent.service"), "utf8");
+  expect(unit).toContain("WorkingDirectory=/etc/tepui-agent\n");
+  const alone = await setup("--agents", "10.0.0.9");
+  expect(alone.stdout).toContain("root@10.0.0.9:/etc/tepui && ");
+  const both = await setup("--masters", "m9=10.0.0.9");
+  expect(both.stdout).toContain("root@10.0.0.9:/etc/tepui-master && ");
+  expect(both.stdout).toContain("systemctl enable --now /etc/tepui-master/tepui-master.service");
+});
+
+test("further machines get certificates of the same authorities; what is there stays", async () => {
+  const before = await readFile(join(folder, "trial", "m1", "tls.pem"), "utf8");
+  const more = await setup("--masters", "m4=10.0.0.4", "--agents", "[fd00::5]");
+  expect(more).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("tepui members add m4 10.0.0.4:5052 10.0.0.4:5050"),
+  });
+  expect(JSON.parse(await readFile(join(folder, "trial", "m4", "master.json"), "utf8"))).toMatchObject({
+    join: true,
+  });
+  expect(await readFile(join(folder, "trial", "m1", "tls.pem"), "utf8")).toBe(before);
+  const twice = await setup("--agents", "10.0.0.4:5050");
+  expect(twice).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("two machines have the address 10.0.0.4:5050"),
+  });
+});

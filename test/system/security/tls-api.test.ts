@@ -1,0 +1,213 @@
+// HTTPS on the ports of a master and an agent, with certificates of an authority that Tepui makes itself.
+import { once } from "node:events";
+import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { type IncomingMessage, request as requestPlain } from "node:http";
+import { Agent, request as requestSecurely } from "node:https";
+import { createConnection } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { createAuthority, issue, type KeyPair } from "../../../src/host/tls/authority.ts";
+import { eventually, freePorts } from "../../support/cluster.ts";
+import { type Ended, type Running, startTepui, tepui } from "../../support/tepui.ts";
+
+let folder: string;
+let authority: KeyPair;
+let port: number;
+let master: string;
+let kim: KeyPair;
+const running: Running[] = [];
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-https-"));
+  port = await freePorts();
+  master = `127.0.0.1:${port}`;
+  authority = await createAuthority("test", Date.now());
+  kim = await issue(authority, { name: "kim", role: "admin", hosts: [] }, Date.now());
+  await certify();
+  const files = {
+    "ca.pem": authority.cert,
+    "ca.key": authority.key,
+    "kim.pem": kim.cert,
+    "kim.key": kim.key,
+    known: "ci secret viewer\nagents secret agent",
+    credential: "agents secret",
+  };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+  const member = `m1=127.0.0.1:${port + 2},${master}`;
+  const tls = ["--tls-cert", file("m1.pem"), "--tls-key", file("m1.key"), "--tls-ca", file("ca.pem")];
+  const access = ["--tls-ca-key", file("ca.key"), "--credentials", file("known")];
+  running.push(startTepui(["master", "--member", member, "--data-dir", file("m1"), ...tls, ...access]));
+});
+
+afterAll(async () => {
+  for (const { child } of running) child.kill("SIGTERM");
+  await Promise.all(running.map(({ ended }) => ended));
+  await rm(folder, { recursive: true, force: true });
+});
+
+function file(name: string): string {
+  return join(folder, name);
+}
+
+async function certify(): Promise<void> {
+  const { cert, key } = await issue(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
+  for (const [name, text] of Object.entries({ "m1.pem": cert, "m1.key": key })) {
+    await writeFile(file("next"), text);
+    await rename(file("next"), file(name));
+  }
+}
+
+/** As somebody who has the authority's certificate and one of her own. */
+function asKim(...words: string[]): Promise<Ended> {
+  const env = { TEPUI_CA: file("ca.pem"), TEPUI_CERT: file("kim.pem"), TEPUI_KEY: file("kim.key") };
+  return tepui([...words, "--master", master], { env });
+}
+
+interface Answer {
+  readonly status: number | undefined;
+  readonly text: string;
+}
+
+function ask(url: string, method = "GET", as: Partial<KeyPair> = {}): Promise<Answer> {
+  const request = url.startsWith("https:") ? requestSecurely : requestPlain;
+  return new Promise((resolve, reject) => {
+    const sent = request(url, { ...as, method, ca: authority.cert, agent: false }, async (response) => {
+      const text = (await response.setEncoding("utf8").toArray()).join("");
+      resolve({ status: response.statusCode, text });
+    });
+    sent.once("error", reject).end();
+  });
+}
+
+function serialNumber(): Promise<string | undefined> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: "127.0.0.1", port, ca: authority.cert }, () => {
+      resolve(socket.getPeerX509Certificate()?.serialNumber);
+      socket.destroy();
+    });
+    socket.once("error", reject);
+  });
+}
+
+test("an invited agent gets a certificate of its own, and joins", async () => {
+  const invited = await eventually("an invitation", async () => {
+    const { code, stdout } = await asKim("agents", "invite");
+    return code === 0 && stdout.trim().split(" ").slice(1);
+  });
+  const own = ["--port", String(port + 1), "--runtime", "process", "--work-dir", file("a1")];
+  running.push(startTepui([...invited, ...own, "--listen", "127.0.0.1"]));
+  await eventually("the agent", async () => {
+    const { stdout } = await asKim("agents", "list", "--json");
+    return JSON.parse(stdout).length === 1;
+  });
+  expect((await ask(`https://127.0.0.1:${port + 1}/version`)).status).toBe(200);
+});
+
+test("without credentials or a certificate there is a 401, on masters and agents", async () => {
+  for (const url of [`https://${master}/state`, `https://127.0.0.1:${port + 1}/state`]) {
+    expect((await ask(url)).status).toBe(401);
+    expect((await ask(url, "GET", kim)).status).toBe(200);
+  }
+});
+
+test("who speaks plain HTTP is told so, but executors, which know nothing else", async () => {
+  for (const at of [port, port + 1]) {
+    const answer = await ask(`http://127.0.0.1:${at}/version`);
+    expect(answer).toMatchObject({ status: 400, text: expect.stringContaining("HTTPS") });
+  }
+  const { text } = await ask(`http://127.0.0.1:${port + 1}/api/v1/executor`, "POST");
+  expect(text).not.toContain("HTTPS");
+});
+
+test("whoever has a certificate runs commands, and others are told what is missing", async () => {
+  const run = await asKim("run", "--cpus", "0.1", "echo by TLS");
+  expect(run).toMatchObject({ code: 0, stdout: "by TLS\n" });
+  const unaware = await tepui(["state", "--master", master]);
+  expect(unaware).toMatchObject({ code: 1, stderr: expect.stringContaining("TEPUI_CA") });
+});
+
+test("a certificate that is revoked is taken by nobody any more, on open connections neither", async () => {
+  const lost = await issue(authority, { name: "lost", role: "admin", hosts: [] }, Date.now());
+  const agent = `https://127.0.0.1:${port + 1}/state`;
+  expect((await ask(agent, "GET", lost)).status).toBe(200);
+  const kept = new Agent({ keepAlive: true, maxSockets: 1 });
+  const stream = await subscribe(lost, kept);
+  const ended = new Promise((resolve) => stream.once("close", resolve));
+  expect(await asKim("certificates", "revoke", "lost")).toMatchObject({ code: 0 });
+  await ended;
+  expect((await ask(`https://${master}/state`, "GET", lost)).status).toBe(401);
+  await eventually("the agent to hear of it", async () => (await ask(agent, "GET", lost)).status === 401);
+  const { stdout } = await asKim("certificates", "list");
+  expect(stdout).toMatch(/lost +admin .*revoked/);
+  expect(stdout).toMatch(/kim +admin .*holds/);
+});
+
+/** To the events of operators, until the master ends it. */
+async function subscribe(as: KeyPair, agent: Agent): Promise<IncomingMessage> {
+  const headers = { "Content-Type": "application/json", Accept: "application/json" };
+  const options = { ...as, ca: authority.cert, method: "POST", headers, agent };
+  const sent = requestSecurely(`https://${master}/api/v1`, options);
+  sent.end(JSON.stringify({ type: "SUBSCRIBE" }));
+  const [answer] = (await once(sent, "response")) as [IncomingMessage];
+  expect(answer.statusCode).toBe(200);
+  answer.on("error", () => undefined).resume();
+  return answer;
+}
+
+test("an agent's id is for its own certificate, until an operator lets another one take it over", async () => {
+  const [, joined] = running;
+  joined?.child.kill("SIGTERM");
+  await joined?.ended;
+  const other = await issue(
+    authority,
+    { name: "agent:other", role: "agent", hosts: ["127.0.0.1"] },
+    Date.now(),
+  );
+  await writeFile(file("other.pem"), other.cert);
+  await writeFile(file("other.key"), other.key);
+  const tls = ["--tls-cert", file("other.pem"), "--tls-key", file("other.key"), "--tls-ca", file("ca.pem")];
+  const own = ["--port", String(port + 1), "--runtime", "process", "--work-dir", file("a1")];
+  // A secret says who calls; the certificate says which agent it is all the same.
+  const known = ["--credential", file("credential"), "--listen", "127.0.0.1"];
+  const stranger = startTepui(["agent", "--master", master, ...known, ...tls, ...own]);
+  running.push(stranger);
+  const advice = /with the certificate of agent:other\..* tepui agents release (\S+?)[\s"]/;
+  const id = await eventually("the refusal", async () => advice.exec(stranger.stderr())?.[1]);
+  expect(await asKim("agents", "release", id)).toMatchObject({ code: 0 });
+  await eventually("the agent", async () => {
+    const { stdout } = await asKim("agents", "list", "--json");
+    return JSON.parse(stdout)[0]?.active === true;
+  });
+});
+
+test("a login remembers the cluster's authority", async () => {
+  const env = { XDG_CONFIG_HOME: folder };
+  const inside = ["sh", "-c", 'printf secret | "$0" "$@"'];
+  const login = ["login", "ci", "--master", master];
+  expect(await tepui(login, { inside, env: { ...env, TEPUI_CA: file("ca.pem") } })).toMatchObject({
+    code: 0,
+  });
+  expect(await tepui(["members", "list", "--master", master], { env })).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("m1"),
+  });
+});
+
+test("a renewed certificate is taken up without a restart", async () => {
+  const before = await serialNumber();
+  await certify();
+  await eventually("the new certificate", async () => (await serialNumber()) !== before);
+});
+
+test("a master ends though connections are open on which nothing was said", async () => {
+  const silent = createConnection({ host: "127.0.0.1", port });
+  await once(silent, "connect");
+  const done = createConnection({ host: "127.0.0.1", port });
+  done.end().resume();
+  await once(done, "close");
+  const [first] = running;
+  first?.child.kill("SIGTERM");
+  expect(await first?.ended).toMatchObject({ code: 0 });
+});

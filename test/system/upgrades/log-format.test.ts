@@ -1,0 +1,104 @@
+// A cluster of the version before format 4 becomes one of today's, process by process: frameworks go on launching tasks, the
+// running ones are adopted, and the log rises to the new format when the last old master is gone.
+import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { contentOf, effectiveEntries } from "../../../src/host/log-folder.ts";
+import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { eventually, startTestCluster, statusOf, type TestCluster } from "../../support/cluster.ts";
+import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
+
+const OLD_VERSION = "af42ffb";
+
+let folder: string;
+let cluster: TestCluster;
+let scheduler: HandScheduler;
+const fallen: string[] = [];
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-upgrade-"));
+  await install(await unpackVersion(OLD_VERSION, join(folder, "old")));
+  const command = commandOf(join(folder, "installed"));
+  const masterFlags = ["--snapshot-interval", "20"];
+  cluster = await startTestCluster({ masters: 3, agents: 1, masterFlags, command });
+  cluster.onUnexpectedExit(({ name }) => void fallen.push(name));
+  await cluster.ready();
+  scheduler = new HandScheduler(cluster, { name: "goes on" });
+  await scheduler.start();
+});
+
+afterAll(async () => {
+  await scheduler?.stop();
+  await cluster?.destroy();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** What is started from now on is of this version. */
+async function install(version: string): Promise<void> {
+  await symlink(version, join(folder, "next"));
+  await rename(join(folder, "next"), join(folder, "installed"));
+}
+
+/** In the order of the log of one master, as its events say. */
+async function formatsOf(master: string): Promise<readonly number[]> {
+  const formats: number[] = [];
+  for await (const record of effectiveEntries(join(cluster.dataDirectory, master))) {
+    if (record.kind === "damage") throw new Error(record.why);
+    for (const event of contentOf(record.entry)?.events ?? [])
+      if (event.kind === "FormatRaised") formats.push(event.format);
+  }
+  return formats;
+}
+
+test("masters and the agent are replaced one by one; no task is lost, and the format rises after the last", async () => {
+  await scheduler.launch({
+    id: "stays",
+    cpus: 0.1,
+    mem: 32,
+    command: "while [ ! -e go ]; do sleep 0.1; done",
+  });
+  await scheduler.until("stays", "TASK_RUNNING");
+  let isOver = false;
+  const launched: string[] = [];
+  const launching = (async () => {
+    for (let count = 0; !isOver; count++) {
+      const id = `task-${count}`;
+      // A call that breaks off with its leader may have taken effect or not; one that was answered has.
+      const launch = scheduler.launch({ id, cpus: 0.1, mem: 32, command: "exit 0" });
+      await launch.then(
+        () => launched.push(id),
+        () => undefined,
+      );
+    }
+  })();
+
+  await install(CHECKOUT);
+  for (const master of cluster.masters) {
+    expect(await formatsOf("m1")).toEqual([]);
+    await master.end("SIGTERM");
+    master.start();
+    const before = launched.length;
+    await eventually(`${master.name} to be back`, async () => {
+      const { appliedIndex, commitIndex } = await statusOf(master);
+      return commitIndex > 0 && appliedIndex === commitIndex;
+    });
+    await eventually("tasks to be launched", () => launched.length > before);
+  }
+  await eventually("the format to rise", async () => (await formatsOf("m1")).includes(FORMAT_VERSION));
+
+  isOver = true;
+  await launching;
+  for (const id of launched) await scheduler.until(id, "TASK_FINISHED");
+
+  const [agent] = cluster.agents;
+  await agent?.end("SIGTERM");
+  agent?.start();
+  await cluster.ready();
+  expect(scheduler.states("stays").at(-1)).toBe("TASK_RUNNING");
+  await scheduler.framework.kill("stays");
+  await scheduler.until("stays", "TASK_KILLED");
+  expect(scheduler.errors).toEqual([]);
+  expect(fallen).toEqual([]);
+});

@@ -1,0 +1,135 @@
+// A task's page in a real browser, on a closed cluster with TLS: what its master passes on reaches the agent as whoever looks at it.
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Browser, chromium, type Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
+import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+
+const LOUD = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";
+
+let folder: string;
+let cluster: TestCluster;
+let framework: Framework;
+let browser: Browser;
+/** What the browser has against the pages, such as styles that their policy forbids. */
+const complaints: string[] = [];
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "tepui-task-page-"));
+  const authority = await createAuthority("test", Date.now());
+  const { cert, key } = await issue(authority, { name: "all", hosts: ["127.0.0.1"] }, Date.now());
+  const known = "kim kims-secret admin\neve eves-secret viewer\nagents agents-secret agent\n";
+  const files = { ca: authority.cert, cert, key, known, agent: "agents agents-secret\n" };
+  const file = (name: keyof typeof files) => join(folder, name);
+  for (const [name, text] of Object.entries(files))
+    await writeFile(join(folder, name), text, { mode: 0o600 });
+  Object.assign(process.env, { TEPUI_PRINCIPAL: "kim", TEPUI_SECRET: "kims-secret" });
+  const tls = ["--tls-cert", file("cert"), "--tls-key", file("key"), "--tls-ca", file("ca")];
+  cluster = await startTestCluster({
+    masters: 1,
+    // The test itself speaks plain HTTP; the browser and the master, with its agent, do not.
+    masterFlags: ["--credentials", file("known"), ...tls, "--tls-optional"],
+    agentFlags: ["--credential", file("agent"), ...tls],
+  });
+  await cluster.ready();
+  framework = new Framework({ masters: cluster.apis, name: "shop" });
+  await framework.start();
+  const needs = { cpus: 0.1, mem: 32 };
+  const asked = { id: "asked", ...needs, command: "cat", container: { tty_info: {} } };
+  runTasks(framework, [{ id: "loud", ...needs, command: LOUD }, asked]).catch(() => undefined);
+  browser = await chromium.launch({
+    executablePath: "/usr/bin/chromium",
+    args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"],
+  });
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await framework?.stop();
+  await cluster?.destroy();
+  await rm(folder, { recursive: true, force: true });
+});
+
+async function taskPageAs(username: string, password: string, task = "loud"): Promise<Page> {
+  const context = await browser.newContext({
+    httpCredentials: { username, password },
+    ignoreHTTPSErrors: true,
+  });
+  const page = await context.newPage();
+  page.on("pageerror", ({ message }) => void complaints.push(message));
+  page.on("console", (message) => {
+    if (message.text().includes("Content Security Policy")) complaints.push(message.text());
+  });
+  page.setDefaultTimeout(60_000);
+  await page.goto(`https://${cluster.apis[0]}/ui/tasks/${framework.id()}/${task}`);
+  await page.getByRole("heading", { name: `${task} running` }).waitFor();
+  return page;
+}
+
+test("the first questions about the past, which a page asks together, are all answered", async () => {
+  const asked = ["span", "marks", "overview", "tasks", "span", "marks"].map((path) =>
+    getJson(`http://${cluster.apis[0]}/tepui/v1/history/${path}`),
+  );
+  expect(await Promise.all(asked)).toHaveLength(asked.length);
+});
+
+test("a viewer sees the task, and is told why the rest is not for her", async () => {
+  const page = await taskPageAs("eve", "eves-secret");
+  await page.getByRole("link", { name: "Shell" }).click();
+  await page.getByText("'eve' may not do launch_nested_container_sessions").waitFor();
+  await page.getByRole("button", { name: "Stop" }).click();
+  await page.getByText("You may not do this").waitFor();
+  await page.getByRole("button", { name: "Close" }).click();
+  await page.getByRole("link", { name: "Logs" }).click();
+  await page.getByText("let you see this").waitFor();
+  expect(complaints).toEqual([]);
+});
+
+test("an admin reads what a task writes, looks around inside, and stops it", async () => {
+  const page = await taskPageAs("kim", "kims-secret");
+  await page.getByRole("link", { name: "Logs" }).click();
+  const ticks = page.getByRole("region", { name: "Output" }).getByText("tick");
+  await ticks.first().waitFor();
+  const before = await ticks.count();
+  await ticks.nth(before).waitFor();
+  await page.getByRole("searchbox").fill("FIRST");
+  await page.keyboard.press("Enter");
+  await page.locator(".found", { hasText: "first" }).waitFor();
+
+  await page.getByRole("link", { name: "Files" }).click();
+  await page.getByRole("link", { name: "note", exact: true }).click();
+  await page.getByText("begun").waitFor();
+
+  await page.getByRole("link", { name: "Shell" }).click();
+  const screen = page.locator(".xterm-rows");
+  await screen.getByText(/[#$]/).first().waitFor();
+  await page.keyboard.type("cat note; echo é$((40 + 2)); exit 3\n");
+  await screen.getByText("é42").waitFor();
+  await page.getByText("The shell has ended with code 3.").waitFor();
+
+  await page.getByRole("button", { name: "Stop" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Stop" }).click();
+  await page.getByText("loud was told to end").waitFor();
+  await page.getByRole("button", { name: "Close" }).click();
+  await page.getByRole("heading", { name: "loud killed" }).waitFor();
+  await page.getByRole("link", { name: "Logs" }).click();
+  await ticks.first().waitFor();
+  expect(complaints).toEqual([]);
+});
+
+test("a task's own terminal hears what is typed, and is there again after the page has left it", async () => {
+  const page = await taskPageAs("kim", "kims-secret", "asked");
+  const screen = page.locator(".xterm-rows > div");
+  for (const words of ["good morning", "good night"]) {
+    await page.getByRole("link", { name: "Terminal" }).click();
+    await page.locator(".xterm.focus").waitFor();
+    await page.keyboard.type(`${words}\n`);
+    // Once by the terminal, and once by the task.
+    await screen.getByText(words).nth(1).waitFor();
+    await page.getByRole("link", { name: "Files" }).click();
+  }
+  expect(complaints).toEqual([]);
+});

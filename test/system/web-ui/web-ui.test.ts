@@ -1,0 +1,162 @@
+// The pages in a real browser: what runs, why something waits, and how it was before.
+import { readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { type Browser, chromium, type Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
+import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
+
+let browser: Browser;
+let cluster: TestCluster;
+let page: Page;
+let framework: Framework;
+const errors: string[] = [];
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ masters: 1, agents: 1 });
+  await cluster.ready();
+  framework = new Framework({ masters: cluster.apis, name: "shop" });
+  await framework.start();
+  await runTasks(framework, [{ id: "<b>bold", cpus: 0.1, mem: 32, command: "true" }]);
+  browser = await chromium.launch({
+    executablePath: "/usr/bin/chromium",
+    args: [
+      "--disable-gpu",
+      "--disable-quic",
+      "--no-first-run",
+      "--disable-background-networking",
+      "--disable-component-update",
+      "--disable-sync",
+    ],
+  });
+  // For axe only: the pages' own policy allows no other scripts.
+  const context = await browser.newContext({ bypassCSP: true });
+  page = await context.newPage();
+  page.on("pageerror", (error) => void errors.push(error.message));
+  page.setDefaultTimeout(30_000);
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await framework?.stop();
+  await cluster?.destroy();
+});
+
+async function open(path: string): Promise<void> {
+  await page.goto(`http://${cluster.apis[0]}/ui/${path}`);
+}
+
+/** What stands in the way of people who use a keyboard or a screen reader. */
+async function hindrances(): Promise<readonly string[]> {
+  const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+  await page.evaluate(axe);
+  const found = (await page.evaluate("axe.run()")) as {
+    violations: { id: string; nodes: { html: string }[] }[];
+  };
+  return found.violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
+}
+
+test("from the overview to a task, whose name stays text", async () => {
+  await open("");
+  await page.getByText("1 connected").waitFor();
+  expect(await hindrances()).toEqual([]);
+  await page.getByRole("link", { name: "Tasks", exact: true }).click();
+  await page.getByRole("link", { name: "<b>bold" }).click();
+  await page.getByRole("heading", { name: "<b>bold" }).waitFor();
+  await page.getByText("finished").first().waitFor();
+  expect(await hindrances()).toEqual([]);
+});
+
+test("who waits for 1,000 CPUs appears by itself on the first page, with the reason", async () => {
+  await open("");
+  await page.getByRole("heading", { name: "Who uses it" }).waitFor();
+  const greedy = new Framework({
+    masters: cluster.apis,
+    name: "run big",
+    minimumOffers: { "*": [{ cpus: 1_000, mem: 32 }] },
+    failoverTimeoutSeconds: 0,
+  });
+  await greedy.start();
+  await page.getByText("It asks for 1,000 CPUs; the largest agent has 4 CPUs.").waitFor();
+  await page.getByRole("link", { name: "Why? About big" }).click();
+  await page.getByText("Let it ask for at most 4 CPUs, or").waitFor();
+  expect(await hindrances()).toEqual([]);
+  await greedy.stop({ teardown: true });
+  await page.getByText("It has ended").waitFor();
+});
+
+test.each(["agents", "roles", "maintenance", "events"])(
+  "nothing on %s stands in anybody's way",
+  async (name) => {
+    await open(name);
+    await page.getByRole("heading", { level: 1 }).waitFor();
+    expect(await hindrances()).toEqual([]);
+  },
+);
+
+test("an address that names no moment is answered in words, and the page stays", async () => {
+  await open("events?at=yesterday-ish");
+  await page.getByText("such as 2026-").waitFor();
+  await page.getByRole("slider").waitFor();
+  await page.getByRole("button", { name: "Back to now" }).click();
+  // What comes to nothing is left out unless somebody asks for it.
+  await page.getByText("OffersAccepted").first().waitFor();
+  expect(await page.getByText("OffersMade").count()).toBe(0);
+  await page.getByRole("button", { name: "with all offers" }).click();
+  await page.getByText("OffersMade").first().waitFor();
+});
+
+test("a key opens the search, which leads everywhere", async () => {
+  await open("events");
+  await page.getByRole("heading", { name: "Events" }).waitFor();
+  await page.keyboard.press("/");
+  await page.getByPlaceholder("Find a service").waitFor();
+  await page.mouse.click(5, 5);
+  await page.getByPlaceholder("Find a service").waitFor({ state: "detached" });
+  await page.keyboard.press("/");
+  await page.getByPlaceholder("Find a service").fill("bold");
+  await page.getByRole("option", { name: "<b>bold" }).waitFor();
+  expect(await hindrances()).toEqual([]);
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "<b>bold" }).waitFor();
+});
+
+test("the slider leads back to before the task, on every page", async () => {
+  await open("tasks");
+  await page.getByText("finished").first().waitFor();
+  const track = async () => (await page.getByRole("slider").boundingBox())?.width;
+  const live = await track();
+  await page.getByRole("slider").press("Home");
+  await page.getByText("No task has run yet.").waitFor();
+  expect(await track()).toBe(live);
+  await page.getByRole("link", { name: "Agents" }).click();
+  await page.getByRole("button", { name: "Back to now" }).click();
+  await page.getByText("connected").first().waitFor();
+});
+
+test("a page says that it is behind until the moment that was chosen is there", async () => {
+  await open("tasks");
+  await page.getByText("finished").first().waitFor();
+  let answer = (): void => undefined;
+  const answered = new Promise<void>((resolve) => {
+    answer = resolve;
+  });
+  await page.route(/history\/tasks.*at=/, (route) => answered.then(() => route.continue()));
+  await page.getByRole("slider").press("Home");
+  await page.locator('main[aria-busy="true"]').getByText("finished").first().waitFor();
+  answer();
+  await page.locator('main[aria-busy="false"]').getByText("No task has run yet.").waitFor();
+  await page.unrouteAll();
+});
+
+test("a page goes on by itself when its master is there again", async () => {
+  await open("agents");
+  await page.getByText("connected").first().waitFor();
+  const [master] = cluster.masters;
+  await master?.end("SIGKILL");
+  await page.getByText("This master does not answer.").waitFor();
+  master?.start();
+  await page.getByText("This master does not answer.").waitFor({ state: "detached" });
+  await page.getByText("connected").first().waitFor();
+  expect(errors).toEqual([]);
+});
