@@ -99,6 +99,15 @@ describe("expressions", () => {
     ["framework(pi).tasks == 3 || nonsense == 1", null],
     ["not task(a).state == running", false],
     ["!(tasks > 2) || agents.connected == 1", true],
+    ["not tasks > 5 and tasks > 5", false],
+    ["false == !tasks > 2 or false", true],
+    ["task(name of b).state = failed", true],
+    ["leader != web-1.example", true],
+    ["agents[cpus > cpus_used-1]", 1],
+    ["tasks>1and\u00a0agents>0", true],
+    ["task(nobody).cpus == none", true],
+    ["leader ~ M", true],
+    [String.raw`"a\n\"`, "a\\n\\"],
   ])("%s", (text, value) => {
     const expression = readExpression(text, namesTask);
     if (value === null && !expression.ok) expect(expression.error).toContain("nonsense");
@@ -106,18 +115,23 @@ describe("expressions", () => {
   });
 
   it.each([
-    ["", "say a condition"],
+    ["", "expected a condition"],
     ["taks.running > 1", "did you mean tasks?"],
     ["tasks.runing > 1", "did you mean running?"],
     ["tasks.state == failed", 'task("NAME").state'],
-    ["task > 1", "say which task"],
-    ["(tasks > 1", '")" is missing'],
-    ["tasks > 1 2", "too much"],
-    ["process.exit()", 'there is no "process"'],
-    ["constructor", 'there is no "constructor"'],
+    ["task > 1", "specify which task"],
+    ["(tasks > 1", "unclosed ("],
+    ["tasks > 1 2", "is an operator missing?"],
+    ["process.exit()", 'unknown name "process"'],
+    ["constructor", 'unknown name "constructor"'],
     ["tasks.__proto__", "have no"],
-    ["tasks > `1`", "cannot be read"],
-    ["(".repeat(500), "too deep"],
+    ["tasks > `1`", 'unexpected "`"'],
+    ["(".repeat(500), "nested too deeply"],
+    ["!".repeat(500), "nested too deeply"],
+    ["tasks >", "expected expression after >"],
+    ['leader == "m1', "unclosed quote"],
+    ["leader.id", 'after "leader"'],
+    ["[1]", "not supported"],
   ])("%s is refused in words that help", (text, words) => {
     const expression = readExpression(text, namesTask);
     expect(expression.ok ? "" : expression.error).toContain(words);
