@@ -1,100 +1,120 @@
-// Numbers and times as people read them.
-import { zoneNow } from "./zone.ts";
+// Formats numbers, resources, times and states for display.
+import { currentTimeZone } from "./time-zone.ts";
 
-const STYLES = {
-  clock: { timeStyle: "medium" },
+const DATE_STYLES = {
+  time: { timeStyle: "medium" },
   date: { dateStyle: "short" },
-  day: { dateStyle: "medium", timeStyle: "medium" },
-  moment: { month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit" },
+  dateTime: { dateStyle: "medium", timeStyle: "medium" },
+  timestamp: { month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit" },
 } satisfies Record<string, Intl.DateTimeFormatOptions>;
 const NUMBER = new Intl.NumberFormat(undefined, { maximumFractionDigits: 1 });
-const FINE = new Intl.NumberFormat(undefined, { maximumFractionDigits: 3 });
+const FRACTION = new Intl.NumberFormat(undefined, { maximumFractionDigits: 3 });
 const PERCENT = new Intl.NumberFormat(undefined, { style: "percent", maximumFractionDigits: 1 });
-const formats = new Map<string, Intl.DateTimeFormat>();
+const dateFormats = new Map<string, Intl.DateTimeFormat>();
 
-function shown(ms: number, style: keyof typeof STYLES): string {
+function formatDate(ms: number, style: keyof typeof DATE_STYLES): string {
   if (Number.isNaN(new Date(ms).getTime())) return "unknown";
-  const timeZone = zoneNow();
+  const timeZone = currentTimeZone();
   const key = `${style} ${timeZone}`;
-  const format = formats.get(key) ?? new Intl.DateTimeFormat(undefined, { ...STYLES[style], timeZone });
-  formats.set(key, format);
+  const format =
+    dateFormats.get(key) ?? new Intl.DateTimeFormat(undefined, { ...DATE_STYLES[style], timeZone });
+  dateFormats.set(key, format);
   return format.format(ms);
 }
 
-export function clock(ms: number): string {
-  return shown(ms, "clock");
+export function formatTime(ms: number): string {
+  return formatDate(ms, "time");
 }
 
-export function day(ms: number): string {
-  return shown(ms, "day");
+export function formatDateTime(ms: number): string {
+  return formatDate(ms, "dateTime");
 }
 
-/** Of today only the time; else with the day and without the year. */
-export function moment(ms: number): string {
-  return shown(ms, "date") === shown(Date.now(), "date") ? clock(ms) : shown(ms, "moment");
+/** Only the time for today; otherwise with the month and day. */
+export function formatTimestamp(ms: number): string {
+  return formatDate(ms, "date") === formatDate(Date.now(), "date")
+    ? formatTime(ms)
+    : formatDate(ms, "timestamp");
 }
 
-export function number(value: number): string {
-  return (Math.abs(value) < 1 ? FINE : NUMBER).format(value);
+export function formatNumber(value: number): string {
+  return (Math.abs(value) < 1 ? FRACTION : NUMBER).format(value);
 }
 
-export function percent(part: number): string {
-  return PERCENT.format(part);
+export function formatPercent(fraction: number): string {
+  return PERCENT.format(fraction);
 }
 
-/** Megabytes. */
-export function memory(megabytes: number): string {
-  if (megabytes >= 1024 * 1024) return `${number(megabytes / 1024 / 1024)} TB`;
-  return megabytes >= 1024 ? `${number(megabytes / 1024)} GB` : `${number(megabytes)} MB`;
+export function formatMemory(megabytes: number): string {
+  if (megabytes >= 1024 * 1024) return `${formatNumber(megabytes / 1024 / 1024)} TB`;
+  return megabytes >= 1024 ? `${formatNumber(megabytes / 1024)} GB` : `${formatNumber(megabytes)} MB`;
 }
 
-const NAMES: Readonly<Record<string, string>> = { cpus: "CPUs", mem: "memory", disk: "disk", gpus: "GPUs" };
+const BYTE_UNITS = ["bytes", "KB", "MB", "GB", "TB"];
 
-export function resourceName(name: string): string {
-  return NAMES[name] ?? name;
+export function formatBytes(bytes: number): string {
+  let unit = 0;
+  for (; bytes >= 1024 && unit < BYTE_UNITS.length - 1; unit++) bytes /= 1024;
+  return `${formatNumber(bytes)} ${BYTE_UNITS[unit]}`;
+}
+
+/** "1 task", "2 tasks". */
+export function formatCount(count: number, noun: string): string {
+  return `${formatNumber(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+const RESOURCE_NAMES: Readonly<Record<string, string>> = {
+  cpus: "CPUs",
+  mem: "memory",
+  disk: "disk",
+  gpus: "GPUs",
+};
+
+export function formatResourceName(name: string): string {
+  return RESOURCE_NAMES[name] ?? name;
 }
 
 /** "1,000 CPUs", "2 GB of memory". */
-export function amount(name: string, value: number): string {
-  if (name === "mem" || name === "disk") return `${memory(value)} of ${resourceName(name)}`;
-  return `${number(value)} ${value === 1 ? resourceName(name).replace(/s$/, "") : resourceName(name)}`;
+export function formatResource(name: string, value: number): string {
+  if (name === "mem" || name === "disk") return `${formatMemory(value)} of ${formatResourceName(name)}`;
+  return `${formatNumber(value)} ${value === 1 ? formatResourceName(name).replace(/s$/, "") : formatResourceName(name)}`;
 }
 
-/** "1,000", "2 GB": where it is said what of. */
-export function bare(name: string, value: number): string {
-  return name === "mem" || name === "disk" ? memory(value) : number(value);
+/** "1,000", "2 GB": the amount without the resource name. */
+export function formatQuantity(name: string, value: number): string {
+  return name === "mem" || name === "disk" ? formatMemory(value) : formatNumber(value);
 }
 
-export function amounts(needs: Readonly<Record<string, number>>): string {
-  return Object.entries(needs)
-    .map(([name, value]) => amount(name, value))
+export function formatResources(resources: Readonly<Record<string, number>>): string {
+  return Object.entries(resources)
+    .map(([name, value]) => formatResource(name, value))
     .join(", ");
 }
 
-/** How long something lasted, in the largest unit that fits. */
-export function span(ms: number): string {
+/** Uses the largest unit that fits. */
+export function formatDuration(ms: number): string {
   const seconds = Math.max(0, ms) / 1_000;
-  if (seconds < 90) return `${seconds < 10 ? number(seconds) : Math.round(seconds)} s`;
+  if (seconds < 90) return `${seconds < 10 ? formatNumber(seconds) : Math.round(seconds)} s`;
   if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
   return seconds < 36 * 3_600 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} days`;
 }
 
-/** `TASK_RUNNING` is "running". */
-export function stateName(state: string): string {
+/** Turns `TASK_RUNNING` into "running". */
+export function formatState(state: string): string {
   return state
     .replace(/^TASK_/, "")
     .replaceAll("_", " ")
     .toLowerCase();
 }
 
-export type Tone = "good" | "busy" | "bad" | "quiet";
+type Severity = "success" | "warning" | "critical" | "neutral";
 
-const TONES: readonly (readonly [RegExp, Tone])[] = [
-  [/^(task_)?running$|^connected|^succeeded|^healthy/, "good"],
-  [/finished|killed$|completed|stopped|ending|never run|drained|deactivated/, "quiet"],
-  [/staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use/, "busy"],
+const SEVERITIES: readonly (readonly [RegExp, Severity])[] = [
+  [/^(task_)?running$|^connected|^succeeded|^healthy/, "success"],
+  [/finished|killed$|completed|stopped|ending|never run|drained|deactivated/, "neutral"],
+  [/staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use/, "warning"],
 ];
 
-export function toneOf(state: string): Tone {
-  return TONES.find(([pattern]) => pattern.test(state.toLowerCase()))?.[1] ?? "bad";
+export function stateSeverity(state: string): Severity {
+  return SEVERITIES.find(([pattern]) => pattern.test(state.toLowerCase()))?.[1] ?? "critical";
 }

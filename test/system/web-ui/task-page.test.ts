@@ -81,7 +81,7 @@ test("a viewer sees the task, and is told why the rest is not for her", async ()
   await page.getByRole("link", { name: "Shell" }).click();
   await page.getByText("'eve' may not do launch_nested_container_sessions").waitFor();
   await page.getByRole("button", { name: "Stop" }).click();
-  await page.getByText("You may not do this").waitFor();
+  await page.getByText("Permission denied").waitFor();
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByRole("link", { name: "Logs" }).click();
   await page.getByText("let you see this").waitFor();
@@ -91,13 +91,13 @@ test("a viewer sees the task, and is told why the rest is not for her", async ()
 test("an admin reads what a task writes, looks around inside, and stops it", async () => {
   const page = await taskPageAs("kim", "kims-secret");
   await page.getByRole("link", { name: "Logs" }).click();
-  const ticks = page.getByRole("region", { name: "Output" }).getByText("tick");
+  const ticks = page.getByRole("region", { name: "stdout" }).getByText("tick");
   await ticks.first().waitFor();
   const before = await ticks.count();
   await ticks.nth(before).waitFor();
   await page.getByRole("searchbox").fill("FIRST");
   await page.keyboard.press("Enter");
-  await page.locator(".found", { hasText: "first" }).waitFor();
+  await page.locator(".match", { hasText: "first" }).waitFor();
 
   await page.getByRole("link", { name: "Files" }).click();
   await page.getByRole("link", { name: "note", exact: true }).click();
@@ -108,11 +108,11 @@ test("an admin reads what a task writes, looks around inside, and stops it", asy
   await screen.getByText(/[#$]/).first().waitFor();
   await page.keyboard.type("cat note; echo é$((40 + 2)); exit 3\n");
   await screen.getByText("é42").waitFor();
-  await page.getByText("The shell has ended with code 3.").waitFor();
+  await page.getByText("The shell exited with code 3.").waitFor();
 
   await page.getByRole("button", { name: "Stop" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Stop" }).click();
-  await page.getByText("loud was told to end").waitFor();
+  await page.getByText("Sent SIGTERM to loud").waitFor();
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByRole("heading", { name: "loud killed" }).waitFor();
   await page.getByRole("link", { name: "Logs" }).click();

@@ -46,6 +46,13 @@ async function open(path: string): Promise<void> {
   await page.goto(`http://${cluster.apis[0]}/ui/${path}`);
 }
 
+/** Waits for the rows and for the slider's range. The filter chips, which also say "finished", render before either. */
+async function openTasks(): Promise<void> {
+  await open("tasks");
+  await page.locator("tbody").getByText("finished").first().waitFor();
+  await page.getByRole("slider", { disabled: false }).waitFor();
+}
+
 /** What stands in the way of people who use a keyboard or a screen reader. */
 async function hindrances(): Promise<readonly string[]> {
   const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -69,7 +76,7 @@ test("from the overview to a task, whose name stays text", async () => {
 
 test("who waits for 1,000 CPUs appears by itself on the first page, with the reason", async () => {
   await open("");
-  await page.getByRole("heading", { name: "Who uses it" }).waitFor();
+  await page.getByRole("heading", { name: "Top frameworks" }).waitFor();
   const greedy = new Framework({
     masters: cluster.apis,
     name: "run big",
@@ -77,12 +84,12 @@ test("who waits for 1,000 CPUs appears by itself on the first page, with the rea
     failoverTimeoutSeconds: 0,
   });
   await greedy.start();
-  await page.getByText("It asks for 1,000 CPUs; the largest agent has 4 CPUs.").waitFor();
-  await page.getByRole("link", { name: "Why? About big" }).click();
-  await page.getByText("Let it ask for at most 4 CPUs, or").waitFor();
+  await page.getByText("Requests 1,000 CPUs, but the largest agent has 4 CPUs.").waitFor();
+  await page.getByRole("link", { name: "Explain big" }).click();
+  await page.getByText("Reduce the request to at most 4 CPUs, or").waitFor();
   expect(await hindrances()).toEqual([]);
   await greedy.stop({ teardown: true });
-  await page.getByText("It has ended").waitFor();
+  await page.getByText("The framework has completed").waitFor();
 });
 
 test.each(["agents", "roles", "maintenance", "events"])(
@@ -98,11 +105,11 @@ test("an address that names no moment is answered in words, and the page stays",
   await open("events?at=yesterday-ish");
   await page.getByText("such as 2026-").waitFor();
   await page.getByRole("slider").waitFor();
-  await page.getByRole("button", { name: "Back to now" }).click();
+  await page.getByRole("button", { name: "Back to live" }).click();
   // What comes to nothing is left out unless somebody asks for it.
   await page.getByText("OffersAccepted").first().waitFor();
   expect(await page.getByText("OffersMade").count()).toBe(0);
-  await page.getByRole("button", { name: "with all offers" }).click();
+  await page.getByRole("button", { name: "Include all offers" }).click();
   await page.getByText("OffersMade").first().waitFor();
 });
 
@@ -110,11 +117,11 @@ test("a key opens the search, which leads everywhere", async () => {
   await open("events");
   await page.getByRole("heading", { name: "Events" }).waitFor();
   await page.keyboard.press("/");
-  await page.getByPlaceholder("Find a service").waitFor();
+  await page.getByPlaceholder("Search services").waitFor();
   await page.mouse.click(5, 5);
-  await page.getByPlaceholder("Find a service").waitFor({ state: "detached" });
+  await page.getByPlaceholder("Search services").waitFor({ state: "detached" });
   await page.keyboard.press("/");
-  await page.getByPlaceholder("Find a service").fill("bold");
+  await page.getByPlaceholder("Search services").fill("bold");
   await page.getByRole("option", { name: "<b>bold" }).waitFor();
   expect(await hindrances()).toEqual([]);
   await page.keyboard.press("Enter");
@@ -122,31 +129,53 @@ test("a key opens the search, which leads everywhere", async () => {
 });
 
 test("the slider leads back to before the task, on every page", async () => {
-  await open("tasks");
-  await page.getByText("finished").first().waitFor();
+  await openTasks();
   const track = async () => (await page.getByRole("slider").boundingBox())?.width;
   const live = await track();
   await page.getByRole("slider").press("Home");
-  await page.getByText("No task has run yet.").waitFor();
+  await page.getByText("No tasks.").waitFor();
   expect(await track()).toBe(live);
   await page.getByRole("link", { name: "Agents" }).click();
-  await page.getByRole("button", { name: "Back to now" }).click();
+  await page.getByRole("button", { name: "Back to live" }).click();
   await page.getByText("connected").first().waitFor();
 });
 
 test("a page says that it is behind until the moment that was chosen is there", async () => {
-  await open("tasks");
-  await page.getByText("finished").first().waitFor();
+  await openTasks();
   let answer = (): void => undefined;
   const answered = new Promise<void>((resolve) => {
     answer = resolve;
   });
   await page.route(/history\/tasks.*at=/, (route) => answered.then(() => route.continue()));
   await page.getByRole("slider").press("Home");
-  await page.locator('main[aria-busy="true"]').getByText("finished").first().waitFor();
+  await page.locator('main[aria-busy="true"] tbody').getByText("finished").first().waitFor();
   answer();
-  await page.locator('main[aria-busy="false"]').getByText("No task has run yet.").waitFor();
+  await page.locator('main[aria-busy="false"]').getByText("No tasks.").waitFor();
   await page.unrouteAll();
+});
+
+test("disables the slider until the range of the log has loaded", async () => {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  await page.route(/history\/span/, (route) => released.then(() => route.continue()));
+  await open("tasks");
+  await page.getByRole("link", { name: "<b>bold" }).waitFor();
+  expect(await page.getByRole("slider").isDisabled()).toBe(true);
+  release();
+  await page.getByRole("slider", { disabled: false }).waitFor();
+  await page.unrouteAll();
+});
+
+test("decodes percent signs in the URL exactly once, and supports the back button", async () => {
+  const id = "100%41";
+  await runTasks(framework, [{ id, cpus: 0.1, mem: 32, command: "true" }]);
+  await open(`tasks?search=${encodeURIComponent(id)}`);
+  await page.getByRole("link", { name: id }).click();
+  await page.getByRole("heading", { name: id }).waitFor();
+  await page.goBack();
+  expect(await page.getByLabel("Search tasks").inputValue()).toBe(id);
 });
 
 test("a page goes on by itself when its master is there again", async () => {
@@ -154,9 +183,9 @@ test("a page goes on by itself when its master is there again", async () => {
   await page.getByText("connected").first().waitFor();
   const [master] = cluster.masters;
   await master?.end("SIGKILL");
-  await page.getByText("This master does not answer.").waitFor();
+  await page.getByText("Lost connection to this master.").waitFor();
   master?.start();
-  await page.getByText("This master does not answer.").waitFor({ state: "detached" });
+  await page.getByText("Lost connection to this master.").waitFor({ state: "detached" });
   await page.getByText("connected").first().waitFor();
   expect(errors).toEqual([]);
 });

@@ -1,69 +1,66 @@
-// A button for what changes something: it says what will happen, asks back, looks whether the caller may, and shows what came of it.
-import { type ReactNode, useId, useRef, useState } from "react";
+// A button for an operator action. It opens a confirmation dialog, checks the user's permissions, and shows the result.
+import { useMutation } from "@tanstack/react-query";
+import { type ReactNode, useId, useRef } from "react";
+import { proxyRequest } from "../api/proxy.ts";
 import "./action.css";
-import { pass, reasonOf } from "./pass.ts";
 
 interface ActionProps {
-  /** On the button, and on the one that confirms: `Stop`. */
+  /** The label of the button and of the dialog's confirm button: `Stop`. */
   readonly title: string;
-  /** `Stop web-1?` */
-  readonly question: string;
-  /** What it will do. */
+  /** The dialog's heading: `Stop web-1?` */
+  readonly heading: string;
+  /** Describes the effect of the action. */
   readonly children: ReactNode;
-  /** As `tepui can-i` takes them, such as `["kill", "task", "web"]`; all have to be allowed. */
-  readonly needs: readonly (readonly string[])[];
+  /** The required permissions as arguments of `tepui can-i`, such as `["kill", "task", "web"]`. */
+  readonly permissions: readonly (readonly string[])[];
   readonly isDangerous?: boolean;
-  /** False takes the button away, and leaves what came of it to be read. */
-  readonly isPossible?: boolean;
-  /** @returns what has come of it, for people */
+  /** False hides the button. An open dialog stays, so that its result can still be read. */
+  readonly isAvailable?: boolean;
+  /** @returns the success message */
   readonly run: () => Promise<string>;
 }
 
-type Stage =
-  | { readonly kind: "asking" | "allowed" | "running" }
-  | { readonly kind: "denied" | "failed" | "done"; readonly text: string };
-
 export function Action(props: ActionProps) {
-  const { title, question, children, needs, isDangerous = false, isPossible = true, run } = props;
+  const { title, heading, children, permissions, isDangerous = false, isAvailable = true, run } = props;
   const dialog = useRef<HTMLDialogElement>(null);
-  const heading = useId();
-  const [stage, setStage] = useState<Stage>({ kind: "asking" });
-  const open = async (): Promise<void> => {
-    setStage({ kind: "asking" });
+  const headingId = useId();
+  const authorization = useMutation({ mutationFn: () => authorize(permissions) });
+  const action = useMutation({ mutationFn: run });
+  const open = (): void => {
+    action.reset();
+    authorization.mutate();
     dialog.current?.showModal();
-    setStage(await permission(needs));
   };
-  const confirm = async (): Promise<void> => {
-    setStage({ kind: "running" });
-    try {
-      setStage({ kind: "done", text: await run() });
-    } catch (error) {
-      setStage({ kind: "failed", text: reasonOf(error) });
-    }
-  };
-  const isOver = "text" in stage;
+  const error = authorization.error ?? action.error;
+  const result = error?.message ?? action.data;
   return (
     <>
-      {isPossible && (
-        <button type="button" className={isDangerous ? "danger" : undefined} onClick={() => void open()}>
+      {isAvailable && (
+        <button type="button" className={isDangerous ? "danger" : undefined} onClick={open}>
           {title}
         </button>
       )}
-      <dialog ref={dialog} className="action" aria-labelledby={heading}>
-        <h2 id={heading}>{question}</h2>
-        {isOver ? <Outcome kind={stage.kind} text={stage.text} /> : <div>{children}</div>}
+      <dialog ref={dialog} className="action" aria-labelledby={headingId}>
+        <h2 id={headingId}>{heading}</h2>
+        {result === undefined ? (
+          <div>{children}</div>
+        ) : (
+          <p role="status" className={error === null ? undefined : "error"}>
+            {result}
+          </p>
+        )}
         <footer>
           <button type="button" onClick={() => dialog.current?.close()}>
-            {isOver ? "Close" : "Cancel"}
+            {result === undefined ? "Cancel" : "Close"}
           </button>
-          {!isOver && (
+          {result === undefined && (
             <button
               type="button"
               className={isDangerous ? "primary danger" : "primary"}
-              disabled={stage.kind !== "allowed"}
-              onClick={() => void confirm()}
+              disabled={!authorization.isSuccess || action.isPending}
+              onClick={() => action.mutate()}
             >
-              {stage.kind === "running" ? "Under way …" : title}
+              {action.isPending ? "In progress…" : title}
             </button>
           )}
         </footer>
@@ -72,23 +69,16 @@ export function Action(props: ActionProps) {
   );
 }
 
-function Outcome({ kind, text }: { readonly kind: string; readonly text: string }) {
-  const before = kind === "denied" ? "You may not do this: " : "";
-  return (
-    <p role="status" className={kind === "done" ? "outcome" : "problem"}>
-      {before}
-      {text}
-    </p>
-  );
-}
-
-/** Who cannot be told whether he may is let try: the far end decides. */
-async function permission(needs: ActionProps["needs"]): Promise<Stage> {
-  for (const words of needs) {
-    const verdict = await pass<{ isAllowed: boolean; reason: string }>("leader/tepui/v1/can-i", "POST", {
-      words,
-    }).catch(() => null);
-    if (verdict?.isAllowed === false) return { kind: "denied", text: verdict.reason };
+/** Throws if a permission is denied. If the check itself fails, the user may try: the server enforces permissions anyway. */
+async function authorize(permissions: ActionProps["permissions"]): Promise<void> {
+  for (const permission of permissions) {
+    const verdict = await proxyRequest<{ isAllowed: boolean; reason: string }>(
+      "leader/tepui/v1/can-i",
+      "POST",
+      {
+        words: permission,
+      },
+    ).catch(() => null);
+    if (verdict?.isAllowed === false) throw new Error(`Permission denied: ${verdict.reason}`);
   }
-  return { kind: "allowed" };
 }

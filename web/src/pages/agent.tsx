@@ -1,10 +1,13 @@
-// One agent: what it has, who uses it, and what runs there.
-import { useView } from "../api.ts";
-import { day, memory, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Bar, Facts, Loading, Problem, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
-import { AgentOrders } from "./cluster-orders.tsx";
+// The agent details page: resources, attributes, frameworks and tasks.
+
+import { AgentActions } from "../actions/cluster-actions.tsx";
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { UsageBar } from "../components/meter.tsx";
+import { PropertyList } from "../components/property-list.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { formatDateTime, formatMemory, formatNumber } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
 import { type AgentRow, TaskList } from "./lists.tsx";
 
 interface Agent extends AgentRow {
@@ -18,57 +21,61 @@ interface Agent extends AgentRow {
 }
 
 export function AgentPage({ id }: { readonly id: string }) {
-  const { at } = usePlace();
-  const { data, error } = useView<Agent>(`agents/${encodeURIComponent(id)}`, { at }, at === "");
+  const { at } = useUiLocation();
+  const { data, error } = useView<Agent>(`agents/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   const { host, port, state, keptOut, attributes, frameworks } = data;
   return (
     <>
       <section>
-        <header className="one-head">
+        <header className="page-header">
           <h1>
             {host}:{port}
           </h1>
-          <State name={state} />
-          {keptOut !== null && <State name={keptOut} />}
+          <StateLabel name={state} />
+          {keptOut !== null && <StateLabel name={keptOut} />}
           {at === "" && (
-            <span className="orders">
-              <AgentOrders id={id} host={host} tasks={data.tasks} isKeptOut={keptOut !== null} />
+            <span className="actions">
+              <AgentActions id={id} host={host} tasks={data.tasks} isDeactivated={keptOut !== null} />
             </span>
           )}
         </header>
-        <Problem error={error} />
+        <ErrorMessage error={error} />
         <div className="cards">
           <article>
             <h2>Resources</h2>
-            <Bar label="CPUs" used={data.cpusUsed} total={data.cpus} />
-            <Bar label="Memory" used={data.memUsed} total={data.mem} isMemory />
-            {data.gpus > 0 && <Bar label="GPUs" used={data.gpusUsed} total={data.gpus} />}
-            <p className="aside">
-              {frameworks.length === 0 && "Nobody uses it."}
-              {frameworks.map((each) => (
-                <Link key={each.id} page={`frameworks/${encodeURIComponent(each.id)}`} className="chip">
-                  {each.name} {number(each.tasks)}
+            <UsageBar label="CPUs" used={data.cpusUsed} total={data.cpus} />
+            <UsageBar label="Memory" used={data.memUsed} total={data.mem} isMemory />
+            {data.gpus > 0 && <UsageBar label="GPUs" used={data.gpusUsed} total={data.gpus} />}
+            <p className="muted">
+              {frameworks.length === 0 && "No framework has tasks on this agent."}
+              {frameworks.map((framework) => (
+                <Link
+                  key={framework.id}
+                  page={`frameworks/${encodeURIComponent(framework.id)}`}
+                  className="chip"
+                >
+                  {framework.name} {formatNumber(framework.tasks)}
                 </Link>
               ))}
             </p>
           </article>
           <article>
-            <h2>About</h2>
-            <Facts
-              facts={[
-                ["Id", <code key="id">{data.id}</code>],
-                ["Joined", day(data.registeredAt)],
+            <h2>Details</h2>
+            <PropertyList
+              items={[
+                ["ID", <code key="id">{data.id}</code>],
+                ["Registered", formatDateTime(data.registeredAt)],
                 ["Version", data.version],
-                ["Offers", data.resources === "" ? memory(data.mem) : data.resources],
+                ["Resources", data.resources === "" ? formatMemory(data.mem) : data.resources],
               ]}
             />
-            {/* Their names are the operator's, and may be the same as those above. */}
-            <Facts facts={Object.entries(attributes)} />
+            {/* A separate list: operators choose attribute names, which may collide with the labels above. */}
+            <PropertyList items={Object.entries(attributes)} />
           </article>
         </div>
       </section>
-      <TaskList what="Tasks there" fixed={{ agentId: id }} />
+      <TaskList title="Tasks" fixedFilters={{ agentId: id }} />
     </>
   );
 }

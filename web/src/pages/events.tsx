@@ -1,39 +1,40 @@
-// What happened, the newest first.
-import { useView } from "../api.ts";
-import { moment } from "../format.ts";
-import { Chip, ListHead } from "../list-head.tsx";
-import { Problem } from "../parts.tsx";
-import { go, usePlace } from "../place.ts";
+// The event log page, newest first.
 
-interface Told {
+import { useHistoryQuery } from "../api/history.ts";
+import { Chip, ListHeader } from "../components/list-header.tsx";
+import { ErrorMessage } from "../components/status.tsx";
+import { formatTimestamp } from "../format.ts";
+import { navigateTo, useUiLocation } from "../navigation.ts";
+
+interface LogEvent {
   readonly index: number;
   readonly wall: number;
   readonly kind: string;
   readonly text: string;
 }
 
-interface Found {
-  readonly events: readonly Told[];
-  /** From that entry on they are all there are. */
+interface EventsView {
+  readonly events: readonly LogEvent[];
+  /** The search covered the log from this index on. */
   readonly searchedFrom: number;
 }
 
-/** Ids of frameworks, agents and offers begin with the cluster's, which is the same in all. */
-const OF_CLUSTER = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}-(?=[OS]?\d)/g;
+/** Framework, agent and offer IDs all start with the cluster ID, which is omitted for readability. */
+const CLUSTER_ID_PREFIX = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}-(?=[OS]?\d)/g;
 
-function withoutCluster(text: string): string {
-  return text.replaceAll(OF_CLUSTER, "");
+function stripClusterId(text: string): string {
+  return text.replaceAll(CLUSTER_ID_PREFIX, "");
 }
 
-/** The end of an offer's id: who looks for one wants to see what became of it. */
-const OFFER = /\bO\d+\s*$/;
+/** Matches the end of an offer ID. A search for an offer includes offer events. */
+const OFFER_ID_SUFFIX = /\bO\d+\s*$/;
 
-interface Keyed extends Told {
-  /** In its entry: several may say the same. */
+interface KeyedEvent extends LogEvent {
+  /** The position within the log entry, which can hold identical events. */
   readonly nth: number;
 }
 
-function withKeys(events: readonly Told[]): readonly Keyed[] {
+function withKeys(events: readonly LogEvent[]): readonly KeyedEvent[] {
   let first = 0;
   return events.map((event, i) => {
     if (events[first]?.index !== event.index) first = i;
@@ -42,51 +43,51 @@ function withKeys(events: readonly Told[]): readonly Keyed[] {
 }
 
 export function EventsPage() {
-  const place = usePlace();
-  const { about = "", before = "", offers = "" } = place.query;
-  const isWithOffers = offers === "all" || OFFER.test(about);
-  const { data, error } = useView<Found>(
+  const uiLocation = useUiLocation();
+  const { about = "", before = "", offers = "" } = uiLocation.query;
+  const includesOffers = offers === "all" || OFFER_ID_SUFFIX.test(about);
+  const { data, error } = useHistoryQuery<EventsView>(
     "events",
     {
       about,
-      to: before === "" ? place.at : before,
+      to: before === "" ? uiLocation.at : before,
       limit: "200",
-      offers: isWithOffers ? "" : "false",
+      offers: includesOffers ? "" : "false",
     },
-    place.at === "" && before === "",
+    uiLocation.at === "" && before === "",
   );
-  const isWhole = data === null || data.searchedFrom <= 1;
-  const change = (words: Record<string, string>, isStep = false): void =>
-    go({ ...place, query: { ...place.query, before: "", ...words } }, isStep);
+  const isComplete = data === null || data.searchedFrom <= 1;
+  const change = (params: Record<string, string>, replace = false): void =>
+    navigateTo({ ...uiLocation, query: { ...uiLocation.query, before: "", ...params } }, { replace });
   return (
     <section>
-      <ListHead
+      <ListHeader
         title="Events"
-        label="Only those about this id"
-        placeholder="About the id …"
+        label="Filter events by ID"
+        placeholder="Filter by ID"
         search={about}
         onSearch={(id) => change({ about: id }, true)}
       >
         <Chip
-          removes={isWithOffers ? "leave out those that came to nothing" : undefined}
-          onClick={() => change({ offers: isWithOffers ? "" : "all" })}
+          removeLabel={includesOffers ? "hide unused offers" : undefined}
+          onClick={() => change({ offers: includesOffers ? "" : "all" })}
         >
-          with all offers
+          Include all offers
         </Chip>
-      </ListHead>
-      <Problem error={error} />
+      </ListHeader>
+      <ErrorMessage error={error} />
       <ol className="plain events">
         {withKeys(data?.events ?? []).map((event) => (
           <EventRow key={`${event.index} ${event.nth}`} event={event} />
         ))}
       </ol>
       {data?.events.length === 0 && (
-        <p className="empty">{isWhole ? "Nothing happened." : "Nothing in this part of the log."}</p>
+        <p className="empty">{isComplete ? "No events." : "No events in this part of the log."}</p>
       )}
-      {!isWhole && (
-        <nav className="pages" aria-label="Parts of the list">
+      {!isComplete && (
+        <nav className="pagination" aria-label="Pagination">
           <button type="button" onClick={() => change({ before: String(data.searchedFrom - 1) })}>
-            Older ones
+            Older events
           </button>
         </nav>
       )}
@@ -94,20 +95,25 @@ export function EventsPage() {
   );
 }
 
-/** The first of an entry leads to its moment. */
-function EventRow({ event: { index, wall, kind, text, nth } }: { readonly event: Keyed }) {
-  const show = (): void => go({ page: "", query: {}, at: new Date(wall).toISOString() });
+/** The first event of a log entry links to the overview at that point in time. */
+function EventRow({ event: { index, wall, kind, text, nth } }: { readonly event: KeyedEvent }) {
+  const seek = (): void => navigateTo({ page: "", query: {}, at: new Date(wall).toISOString() });
   return (
     <li>
       {nth > 0 ? (
         <span className="index" />
       ) : (
-        <button type="button" className="index" title={`Entry ${index}: show this moment`} onClick={show}>
-          <time>{moment(wall)}</time>
+        <button
+          type="button"
+          className="index"
+          title={`Log entry ${index}: view the cluster at this time`}
+          onClick={seek}
+        >
+          <time>{formatTimestamp(wall)}</time>
         </button>
       )}
       <span title={text}>
-        <strong>{kind}</strong> {withoutCluster(text.slice(kind.length + 1))}
+        <strong>{kind}</strong> {stripClusterId(text.slice(kind.length + 1))}
       </span>
     </li>
   );

@@ -1,10 +1,12 @@
-// One framework: how it stands in its roles, and its tasks.
-import { useView } from "../api.ts";
-import { day, memory, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Facts, Loading, Problem, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
-import { EndFramework } from "./cluster-orders.tsx";
+// The framework details page: allocation, roles and tasks.
+
+import { TearDownFramework } from "../actions/cluster-actions.tsx";
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { PropertyList } from "../components/property-list.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { formatDateTime, formatMemory, formatNumber, formatResource } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
 import { type FrameworkRow, TaskList } from "./lists.tsx";
 
 interface Framework extends FrameworkRow {
@@ -17,57 +19,56 @@ interface Framework extends FrameworkRow {
 }
 
 export function FrameworkPage({ id }: { readonly id: string }) {
-  const { at } = usePlace();
-  const { data, error } = useView<Framework>(`frameworks/${encodeURIComponent(id)}`, { at }, at === "");
+  const { at } = useUiLocation();
+  const { data, error } = useView<Framework>(`frameworks/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   return (
     <>
       <section>
-        <header className="one-head">
+        <header className="page-header">
           <h1>{data.name}</h1>
-          <State name={data.state} />
-          <span className="orders">
+          <StateLabel name={data.state} />
+          <span className="actions">
             <Link page={`why/${encodeURIComponent(id)}`} className="button">
-              Why does it get what it gets?
+              Explain offers
             </Link>
             {at === "" && (
-              <EndFramework
+              <TearDownFramework
                 id={id}
                 name={data.name}
                 tasks={data.tasks}
-                isPossible={data.state !== "completed"}
+                isAvailable={data.state !== "completed"}
               />
             )}
           </span>
         </header>
-        <Problem error={error} />
+        <ErrorMessage error={error} />
         <div className="cards">
-          <Now framework={data} />
-          <About framework={data} />
+          <Allocation framework={data} />
+          <Details framework={data} />
         </div>
       </section>
-      <TaskList what="Its tasks" fixed={{ frameworkId: id }} />
+      <TaskList title="Tasks" fixedFilters={{ frameworkId: id }} />
     </>
   );
 }
 
-/** What it has, and in which roles it asks for more. */
-function Now({ framework }: { readonly framework: Framework }) {
+function Allocation({ framework }: { readonly framework: Framework }) {
   const { tasks, ended, cpus, mem, offers, standing } = framework;
   const roles = standing.map(({ role, isSuppressed }) => (
     <Link key={role} page="roles" query={{ search: role }} className="chip">
       {role}
-      {isSuppressed && " (wants no offers)"}
+      {isSuppressed && " (suppressed)"}
     </Link>
   ));
   return (
     <article>
-      <h2>Now</h2>
-      <Facts
-        facts={[
-          ["Tasks", `${number(tasks)}, and ${number(ended)} that have ended`],
-          ["Uses", `${number(cpus)} CPUs, ${memory(mem)}`],
-          ["Offers", offers === 0 ? "none at the moment" : number(offers)],
+      <h2>Allocation</h2>
+      <PropertyList
+        items={[
+          ["Tasks", `${formatNumber(tasks)} active, ${formatNumber(ended)} completed`],
+          ["Resources", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
+          ["Offers", `${formatNumber(offers)} outstanding`],
           ["Roles", roles],
         ]}
       />
@@ -75,25 +76,25 @@ function Now({ framework }: { readonly framework: Framework }) {
   );
 }
 
-/** What it said of itself when it subscribed. */
-function About({ framework }: { readonly framework: Framework }) {
+/** Shows the FrameworkInfo from the subscription. */
+function Details({ framework }: { readonly framework: Framework }) {
   const { id, registeredAt, user, principal, page } = framework;
-  // Nothing else, such as a script, is followed.
-  const ownPage = page !== null && /^https?:\/\//.test(page) && (
+  // The framework supplies this URL, so other schemes, such as `javascript:`, are not linked.
+  const webUiLink = page !== null && /^https?:\/\//.test(page) && (
     <a key="page" href={page} rel="noreferrer">
       {page}
     </a>
   );
   return (
     <article>
-      <h2>About</h2>
-      <Facts
-        facts={[
-          ["Id", <code key="id">{id}</code>],
-          ["Subscribed", day(registeredAt)],
-          ["Runs tasks as", user],
+      <h2>Details</h2>
+      <PropertyList
+        items={[
+          ["ID", <code key="id">{id}</code>],
+          ["Subscribed", formatDateTime(registeredAt)],
+          ["User", user],
           ...(principal === null ? [] : [["Principal", principal] as const]),
-          ...(ownPage === false ? [] : [["Its own page", ownPage] as const]),
+          ...(webUiLink === false ? [] : [["Web UI", webUiLink] as const]),
         ]}
       />
     </article>

@@ -1,13 +1,21 @@
-// Jobs: what runs and ends, when, and how it went. One of them with its runs.
+// The job list, and the job details page with its runs.
 
-import { useView } from "../api.ts";
-import { amount, day, memory, moment, number, span } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Facts, Loading, Problem, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
-import { type Column, Table } from "../table.tsx";
-import { Causes } from "./diagnosis.tsx";
-import { JobOrders } from "./service-orders.tsx";
+import { JobActions } from "../actions/service-actions.tsx";
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { PropertyList } from "../components/property-list.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import {
+  formatDateTime,
+  formatDuration,
+  formatMemory,
+  formatNumber,
+  formatResource,
+  formatTimestamp,
+} from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { DiagnosisNotices } from "./diagnosis.tsx";
 
 interface JobRow {
   readonly id: string;
@@ -23,35 +31,41 @@ interface JobRow {
   readonly mem: number;
 }
 
-const JOBS: readonly Column<JobRow>[] = [
+const JOB_COLUMNS: readonly Column<JobRow>[] = [
   {
     field: "id",
     title: "Job",
     width: 1.4,
-    show: ({ id }) => <Link page={`jobs/${encodeURIComponent(id)}`}>{id}</Link>,
+    render: ({ id }) => <Link page={`jobs/${encodeURIComponent(id)}`}>{id}</Link>,
   },
-  { field: "state", title: "Last run", show: ({ state }) => <State name={state} /> },
+  { field: "state", title: "Status", render: ({ state }) => <StateLabel name={state} /> },
   {
     field: "when",
-    title: "When",
+    title: "Schedule",
     width: 1.3,
-    isExtra: true,
-    show: ({ when }) => when || "when it is asked for",
+    isOptional: true,
+    render: ({ when }) => when || "on demand",
   },
   {
     field: "succeeded",
     title: "Succeeded",
     isNumber: true,
     width: 0.7,
-    show: ({ succeeded }) => number(succeeded),
+    render: ({ succeeded }) => formatNumber(succeeded),
   },
-  { field: "failed", title: "Failed", isNumber: true, width: 0.6, show: ({ failed }) => number(failed) },
+  {
+    field: "failed",
+    title: "Failed",
+    isNumber: true,
+    width: 0.6,
+    render: ({ failed }) => formatNumber(failed),
+  },
   {
     field: "lastRunAt",
-    title: "Ran",
+    title: "Last run",
     isNumber: true,
-    isExtra: true,
-    show: ({ lastRunAt }) => (lastRunAt === null ? "never" : <time>{moment(lastRunAt)}</time>),
+    isOptional: true,
+    render: ({ lastRunAt }) => (lastRunAt === null ? "never" : <time>{formatTimestamp(lastRunAt)}</time>),
   },
 ];
 
@@ -59,14 +73,14 @@ export function JobsPage() {
   return (
     <Table
       path="jobs"
-      what="Jobs"
-      columns={JOBS}
-      keyOf={({ id }) => id}
+      title="Jobs"
+      columns={JOB_COLUMNS}
+      rowKey={({ id }) => id}
       sort="id"
       states={["running", "waiting", "failed"]}
-      none={
+      emptyMessage={
         <>
-          There is no job yet. <code>npx tepui job run --name hello -- echo hello</code> makes one.
+          No jobs. Create one with <code>npx tepui job run --name hello -- echo hello</code>.
         </>
       }
     />
@@ -90,68 +104,68 @@ interface Run {
 }
 
 export function JobPage({ id }: { readonly id: string }) {
-  const { at } = usePlace();
-  const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`, { at }, at === "");
+  const { at } = useUiLocation();
+  const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   const { state, description, runs, when, cpus, mem, succeeded, failed, history, frameworkId } = data;
-  const running = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
+  const activeRuns = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
   return (
     <section>
-      <header className="one-head">
+      <header className="page-header">
         <h1>{id}</h1>
-        <State name={state} />
-        {at === "" && <JobOrders id={id} running={running} />}
+        <StateLabel name={state} />
+        {at === "" && <JobActions id={id} activeRuns={activeRuns} />}
       </header>
-      <Problem error={error} />
-      <Causes name={id} frameworkId={frameworkId} />
+      <ErrorMessage error={error} />
+      <DiagnosisNotices name={id} frameworkId={frameworkId} />
       <div className="cards">
         <article>
-          <h2>What it runs</h2>
-          <Facts
-            facts={[
-              ...(description === "" ? [] : [["About", description] as const]),
-              ["Runs", <code key="runs">{runs}</code>],
-              ["When", when || "when it is asked for"],
-              ["Each task has", `${amount("cpus", cpus)}, ${memory(mem)}`],
+          <h2>Definition</h2>
+          <PropertyList
+            items={[
+              ...(description === "" ? [] : [["Description", description] as const]),
+              ["Command", <code key="runs">{runs}</code>],
+              ["Schedule", when || "on demand"],
+              ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
             ]}
           />
         </article>
         <article>
-          <h2>So far</h2>
+          <h2>Completed runs</h2>
           <ul className="counts">
             <li>
-              <strong>{number(succeeded)}</strong> <State name="succeeded" />
+              <strong>{formatNumber(succeeded)}</strong> <StateLabel name="succeeded" />
             </li>
             <li>
-              <strong>{number(failed)}</strong> <State name="failed" />
+              <strong>{formatNumber(failed)}</strong> <StateLabel name="failed" />
             </li>
           </ul>
         </article>
       </div>
-      <h2 className="part">Runs</h2>
+      <h2 className="section-title">Runs</h2>
       <div className="scroll">
-        {history.length === 0 && <p className="empty">It has not run yet.</p>}
-        {history.length > 0 && <Runs history={history} frameworkId={frameworkId} />}
+        {history.length === 0 && <p className="empty">This job has no runs.</p>}
+        {history.length > 0 && <RunTable history={history} frameworkId={frameworkId} />}
       </div>
     </section>
   );
 }
 
-const CAUSES: Readonly<Record<string, string>> = {
-  request: "asked for",
-  schedule: "its time had come",
-  dependencies: "others had succeeded",
+const TRIGGER_LABELS: Readonly<Record<string, string>> = {
+  request: "manual",
+  schedule: "schedule",
+  dependencies: "dependencies succeeded",
 };
 
-function Runs({ history, frameworkId }: Pick<Job, "history" | "frameworkId">) {
+function RunTable({ history, frameworkId }: Pick<Job, "history" | "frameworkId">) {
   return (
     <table>
       <thead>
         <tr>
-          <th>Begun</th>
+          <th>Started</th>
           <th>State</th>
-          <th>Took</th>
-          <th className="extra">Because</th>
+          <th>Duration</th>
+          <th className="optional">Trigger</th>
           <th>Tasks</th>
         </tr>
       </thead>
@@ -159,14 +173,14 @@ function Runs({ history, frameworkId }: Pick<Job, "history" | "frameworkId">) {
         {history.map(({ id, state, startedAt, endedAt, cause, tasks, message }) => (
           <tr key={id}>
             <td>
-              <time>{day(startedAt)}</time>
+              <time>{formatDateTime(startedAt)}</time>
             </td>
             <td>
-              <State name={state} />
-              {message !== null && <span className="aside"> {message}</span>}
+              <StateLabel name={state} />
+              {message !== null && <span className="muted"> {message}</span>}
             </td>
-            <td>{endedAt === null ? "" : span(endedAt - startedAt)}</td>
-            <td className="extra">{CAUSES[cause] ?? cause}</td>
+            <td>{endedAt === null ? "" : formatDuration(endedAt - startedAt)}</td>
+            <td className="optional">{TRIGGER_LABELS[cause] ?? cause}</td>
             <td>
               {tasks.map((task) => (
                 <Link

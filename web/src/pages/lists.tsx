@@ -1,27 +1,28 @@
-// The plain lists of the cluster, and where each of their rows leads.
-import { useView } from "../api.ts";
-import { clock, day, memory, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Meter, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
-import { type Column, Table } from "../table.tsx";
-import type { Waiting } from "./waiting.tsx";
+// The list pages for tasks, agents, frameworks and offers.
 
-const CPUS: Column<{ readonly cpus: number }> = {
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { Meter } from "../components/meter.tsx";
+import { StateLabel } from "../components/status.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
+import type { PendingView } from "./pending.tsx";
+
+const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   field: "cpus",
   title: "CPUs",
   isNumber: true,
   width: 0.6,
-  isExtra: true,
-  show: ({ cpus }) => number(cpus),
+  isOptional: true,
+  render: ({ cpus }) => formatNumber(cpus),
 };
-const MEMORY: Column<{ readonly mem: number }> = {
+const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   field: "mem",
   title: "Memory",
   isNumber: true,
   width: 0.8,
-  isExtra: true,
-  show: ({ mem }) => memory(mem),
+  isOptional: true,
+  render: ({ mem }) => formatMemory(mem),
 };
 
 interface TaskRow {
@@ -37,64 +38,64 @@ interface TaskRow {
   readonly launchedAt: number;
 }
 
-const TASKS: readonly Column<TaskRow>[] = [
+const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   {
     field: "id",
     title: "Task",
     width: 2.4,
-    show: ({ id, frameworkId }) => (
+    render: ({ id, frameworkId }) => (
       <Link page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`}>{id}</Link>
     ),
   },
-  { field: "state", title: "State", show: ({ state }) => <State name={state} /> },
+  { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },
   {
     field: "framework",
     title: "Framework",
-    isExtra: true,
-    show: ({ framework, frameworkId }) => (
+    isOptional: true,
+    render: ({ framework, frameworkId }) => (
       <Link page={`frameworks/${encodeURIComponent(frameworkId)}`}>{framework}</Link>
     ),
   },
   {
     field: "agent",
     title: "Agent",
-    isExtra: true,
-    show: ({ agent, agentId }) => (
+    isOptional: true,
+    render: ({ agent, agentId }) => (
       <Link page={`agents/${encodeURIComponent(agentId)}`}>{agent ?? agentId}</Link>
     ),
   },
-  CPUS,
-  MEMORY,
+  CPU_COLUMN,
+  MEMORY_COLUMN,
   {
     field: "launchedAt",
     title: "Launched",
     isNumber: true,
-    show: ({ launchedAt }) => <time title={day(launchedAt)}>{clock(launchedAt)}</time>,
+    render: ({ launchedAt }) => <time title={formatDateTime(launchedAt)}>{formatTime(launchedAt)}</time>,
   },
 ];
 
-/** @param fixed what the page that holds the list is about */
+/** @param fixedFilters limits the list to one agent or framework */
 export function TaskList({
-  what,
-  fixed = {},
+  title,
+  fixedFilters = {},
 }: {
-  readonly what: string;
-  readonly fixed?: Record<string, string>;
+  readonly title: string;
+  readonly fixedFilters?: Record<string, string>;
 }) {
-  const keyOf = ({ frameworkId, id, launchedAt }: TaskRow): string => `${frameworkId} ${id} ${launchedAt}`;
+  const rowKey = ({ frameworkId, id, launchedAt }: TaskRow): string => `${frameworkId} ${id} ${launchedAt}`;
   return (
     <Table
       path="tasks"
-      what={what}
-      columns={TASKS}
-      keyOf={keyOf}
+      title={title}
+      columns={TASK_COLUMNS}
+      rowKey={rowKey}
       sort="launchedAt"
       isDescending
-      fixed={fixed}
+      fixedFilters={fixedFilters}
       states={["TASK_RUNNING", "TASK_STAGING", "TASK_FAILED", "TASK_FINISHED"]}
-      none={
+      emptyMessage={
         <>
-          No task has run yet. <code>npx tepui run --name hello -- echo hello</code> starts one.
+          No tasks. Start one with <code>npx tepui run --name hello -- echo hello</code>.
         </>
       }
     />
@@ -102,17 +103,17 @@ export function TaskList({
 }
 
 export function TasksPage() {
-  const { at } = usePlace();
-  const { data } = useView<Waiting>("waiting", { at }, at === "");
+  const { data } = useView<PendingView>("waiting");
   const total = data?.total ?? 0;
   return (
     <>
       {total > 0 && (
         <p className="notice">
-          What waits for room is no task yet: <Link page="why">{number(total)} waiting, and why</Link>
+          Workloads that are waiting for resources have no tasks yet.{" "}
+          <Link page="why">View {formatCount(total, "pending workload")}</Link>
         </p>
       )}
-      <TaskList what="Tasks" />
+      <TaskList title="Tasks" />
     </>
   );
 }
@@ -130,12 +131,12 @@ export interface AgentRow {
   readonly memUsed: number;
 }
 
-const AGENTS: readonly Column<AgentRow>[] = [
+const AGENT_COLUMNS: readonly Column<AgentRow>[] = [
   {
     field: "host",
     title: "Agent",
     width: 1.6,
-    show: ({ id, host, port }) => (
+    render: ({ id, host, port }) => (
       <Link page={`agents/${encodeURIComponent(id)}`}>
         {host}:{port}
       </Link>
@@ -145,44 +146,48 @@ const AGENTS: readonly Column<AgentRow>[] = [
     field: "state",
     title: "State",
     width: 0.9,
-    show: ({ state, keptOut }) => <State name={state === "connected" ? (keptOut ?? state) : state} />,
+    render: ({ state, keptOut }) => <StateLabel name={state === "connected" ? (keptOut ?? state) : state} />,
   },
   {
     field: "tasks",
     title: "Tasks",
     isNumber: true,
     width: 0.5,
-    isExtra: true,
-    show: ({ tasks }) => number(tasks),
+    isOptional: true,
+    render: ({ tasks }) => formatNumber(tasks),
   },
   {
     field: "cpusUsed",
     title: "CPUs",
     width: 1.4,
-    show: ({ cpus, cpusUsed }) => <Used used={cpusUsed} total={cpus} show={number} what="CPUs" />,
+    render: ({ cpus, cpusUsed }) => (
+      <UsageGauge used={cpusUsed} total={cpus} format={formatNumber} label="CPUs" />
+    ),
   },
   {
     field: "memUsed",
     title: "Memory",
     width: 1.4,
-    isExtra: true,
-    show: ({ mem, memUsed }) => <Used used={memUsed} total={mem} show={memory} what="Memory" />,
+    isOptional: true,
+    render: ({ mem, memUsed }) => (
+      <UsageGauge used={memUsed} total={mem} format={formatMemory} label="Memory" />
+    ),
   },
 ];
 
-interface UsedProps {
+interface UsageGaugeProps {
   readonly used: number;
   readonly total: number;
-  readonly what: string;
-  readonly show: (value: number) => string;
+  readonly label: string;
+  readonly format: (value: number) => string;
 }
 
-function Used({ used, total, what, show }: UsedProps) {
-  const words = `${show(used)} of ${show(total)}`;
+function UsageGauge({ used, total, label, format }: UsageGaugeProps) {
+  const text = `${format(used)} of ${format(total)}`;
   return (
     <span className="gauge">
-      <Meter label={`${what}: ${words} used`} parts={[used]} total={total} />
-      <span>{words}</span>
+      <Meter label={`${label}: ${text} used`} parts={[used]} total={total} />
+      <span>{text}</span>
     </span>
   );
 }
@@ -191,12 +196,12 @@ export function AgentsPage() {
   return (
     <Table
       path="agents"
-      what="Agents"
-      columns={AGENTS}
-      keyOf={({ id }) => id}
+      title="Agents"
+      columns={AGENT_COLUMNS}
+      rowKey={({ id }) => id}
       sort="host"
       states={["unreachable", "disconnected"]}
-      none="No agent has joined yet."
+      emptyMessage="No agents are registered."
     />
   );
 }
@@ -212,39 +217,45 @@ export interface FrameworkRow {
   readonly mem: number;
 }
 
-const FRAMEWORKS: readonly Column<FrameworkRow>[] = [
+const FRAMEWORK_COLUMNS: readonly Column<FrameworkRow>[] = [
   {
     field: "name",
     title: "Framework",
     width: 1.8,
-    show: ({ id, name }) => <Link page={`frameworks/${encodeURIComponent(id)}`}>{name}</Link>,
+    render: ({ id, name }) => <Link page={`frameworks/${encodeURIComponent(id)}`}>{name}</Link>,
   },
-  { field: "state", title: "State", show: ({ state }) => <State name={state} /> },
-  { field: "roles", title: "Roles", isExtra: true, show: ({ roles }) => roles },
-  { field: "tasks", title: "Tasks", isNumber: true, width: 0.6, show: ({ tasks }) => number(tasks) },
+  { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },
+  { field: "roles", title: "Roles", isOptional: true, render: ({ roles }) => roles },
+  {
+    field: "tasks",
+    title: "Active tasks",
+    isNumber: true,
+    width: 0.8,
+    render: ({ tasks }) => formatNumber(tasks),
+  },
   {
     field: "ended",
-    title: "Ended",
+    title: "Completed tasks",
     isNumber: true,
-    width: 0.6,
-    isExtra: true,
-    show: ({ ended }) => number(ended),
+    width: 1,
+    isOptional: true,
+    render: ({ ended }) => formatNumber(ended),
   },
-  CPUS,
-  MEMORY,
+  CPU_COLUMN,
+  MEMORY_COLUMN,
 ];
 
 export function FrameworksPage() {
   return (
     <Table
       path="frameworks"
-      what="Frameworks"
-      columns={FRAMEWORKS}
-      keyOf={({ id }) => id}
+      title="Frameworks"
+      columns={FRAMEWORK_COLUMNS}
+      rowKey={({ id }) => id}
       sort="cpus"
       isDescending
       states={["connected", "completed"]}
-      none="Nobody has subscribed yet."
+      emptyMessage="No frameworks have subscribed."
     />
   );
 }
@@ -262,12 +273,12 @@ interface OfferRow {
   readonly isOptimistic: boolean;
 }
 
-const OFFERS: readonly Column<OfferRow>[] = [
+const OFFER_COLUMNS: readonly Column<OfferRow>[] = [
   {
     field: "framework",
-    title: "Offered to",
+    title: "Framework",
     width: 1.4,
-    show: ({ framework, frameworkId }) => (
+    render: ({ framework, frameworkId }) => (
       <Link page={`frameworks/${encodeURIComponent(frameworkId)}`}>{framework}</Link>
     ),
   },
@@ -275,24 +286,24 @@ const OFFERS: readonly Column<OfferRow>[] = [
     field: "agent",
     title: "Agent",
     width: 1.4,
-    show: ({ agent, agentId }) => <Link page={`agents/${encodeURIComponent(agentId)}`}>{agent}</Link>,
+    render: ({ agent, agentId }) => <Link page={`agents/${encodeURIComponent(agentId)}`}>{agent}</Link>,
   },
-  { field: "role", title: "Role", isExtra: true, show: ({ role }) => role },
-  { ...CPUS, isExtra: false },
-  MEMORY,
+  { field: "role", title: "Role", isOptional: true, render: ({ role }) => role },
+  { ...CPU_COLUMN, isOptional: false },
+  MEMORY_COLUMN,
   {
     field: "madeAt",
-    title: "Since",
+    title: "Created",
     isNumber: true,
     width: 0.8,
-    show: ({ madeAt }) => <time title={day(madeAt)}>{clock(madeAt)}</time>,
+    render: ({ madeAt }) => <time title={formatDateTime(madeAt)}>{formatTime(madeAt)}</time>,
   },
   {
     field: "isOptimistic",
-    title: "Shared",
+    title: "Optimistic",
     width: 0.7,
-    isExtra: true,
-    show: ({ isOptimistic }) => (isOptimistic ? "with others" : "no"),
+    isOptional: true,
+    render: ({ isOptimistic }) => (isOptimistic ? "yes" : "no"),
   },
 ];
 
@@ -300,11 +311,11 @@ export function OffersPage() {
   return (
     <Table
       path="offers"
-      what="Offers"
-      columns={OFFERS}
-      keyOf={({ id }) => id}
+      title="Offers"
+      columns={OFFER_COLUMNS}
+      rowKey={({ id }) => id}
       sort="madeAt"
-      none="No offer is out: what is free is wanted by nobody, or was just refused."
+      emptyMessage="No outstanding offers. Frameworks have suppressed or recently declined offers, or no resources are free."
     />
   );
 }

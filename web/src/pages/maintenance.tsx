@@ -1,9 +1,8 @@
-// Machines that are, or will be, down, and agents that are kept out of the offers.
-import { useView } from "../api.ts";
-import { day, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Loading, Problem, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
+// The maintenance page: drained and deactivated agents, and the maintenance schedule.
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { formatDateTime, formatNumber } from "../format.ts";
 
 interface Maintenance {
   readonly machines: readonly {
@@ -25,44 +24,43 @@ interface Maintenance {
 }
 
 export function MaintenancePage() {
-  const { at } = usePlace();
-  const { data, error } = useView<Maintenance>("maintenance", { at }, at === "");
+  const { data, error } = useView<Maintenance>("maintenance");
   if (data === null) return <Loading error={error} />;
   const { machines, agents } = data;
   return (
     <section>
       <h1>Maintenance</h1>
-      <Problem error={error} />
-      <h2 className="part">Agents that get nothing new</h2>
+      <ErrorMessage error={error} />
+      <h2 className="section-title">Drained and deactivated agents</h2>
       <div className="scroll">
         {agents.length === 0 ? (
           <p className="empty">
-            All agents are in use. <code>npx tepui agents drain HOST</code> moves the work off one.
+            No agents are drained or deactivated. Drain one with <code>npx tepui agents drain HOST</code>.
           </p>
         ) : (
-          <Agents agents={agents} />
+          <AgentTable agents={agents} />
         )}
       </div>
-      <h2 className="part">Machines that are to be down</h2>
+      <h2 className="section-title">Maintenance windows</h2>
       <div className="scroll">
         {machines.length === 0 ? (
-          <p className="empty">Nothing is planned.</p>
+          <p className="empty">No maintenance is scheduled.</p>
         ) : (
-          <Machines machines={machines} />
+          <MachineTable machines={machines} />
         )}
       </div>
     </section>
   );
 }
 
-function Agents({ agents }: Pick<Maintenance, "agents">) {
+function AgentTable({ agents }: Pick<Maintenance, "agents">) {
   return (
     <table>
       <thead>
         <tr>
           <th>Agent</th>
           <th>State</th>
-          <th className="number">Tasks still there</th>
+          <th className="number">Remaining tasks</th>
           <th className="number">Since</th>
         </tr>
       </thead>
@@ -73,12 +71,12 @@ function Agents({ agents }: Pick<Maintenance, "agents">) {
               <Link page={`agents/${encodeURIComponent(id)}`}>{host}</Link>
             </td>
             <td>
-              <State name={state} />
-              {willGo && " and then goes for good"}
+              <StateLabel name={state} />
+              {willGo && " (will be marked gone)"}
             </td>
-            <td className="number">{number(tasks)}</td>
+            <td className="number">{formatNumber(tasks)}</td>
             <td className="number">
-              <time>{day(since)}</time>
+              <time>{formatDateTime(since)}</time>
             </td>
           </tr>
         ))}
@@ -87,16 +85,16 @@ function Agents({ agents }: Pick<Maintenance, "agents">) {
   );
 }
 
-function Machines({ machines }: Pick<Maintenance, "machines">) {
+function MachineTable({ machines }: Pick<Maintenance, "machines">) {
   return (
     <table>
       <thead>
         <tr>
           <th>Machine</th>
           <th>State</th>
-          <th>From</th>
-          <th>Until</th>
-          <th className="number">Tasks there</th>
+          <th>Start</th>
+          <th>End</th>
+          <th className="number">Tasks</th>
         </tr>
       </thead>
       <tbody>
@@ -104,11 +102,11 @@ function Machines({ machines }: Pick<Maintenance, "machines">) {
           <tr key={name}>
             <td>{name}</td>
             <td>
-              <State name={state} />
+              <StateLabel name={state} />
             </td>
-            <td>{day(from)}</td>
-            <td>{until === null ? "without an end" : day(until)}</td>
-            <td className="number">{number(tasks)}</td>
+            <td>{formatDateTime(from)}</td>
+            <td>{until === null ? "indefinite" : formatDateTime(until)}</td>
+            <td className="number">{formatNumber(tasks)}</td>
           </tr>
         ))}
       </tbody>

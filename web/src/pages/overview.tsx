@@ -1,14 +1,15 @@
-// The whole cluster at one glance: who waits and why, what there is, who uses it, and what happened last.
-import { useView } from "../api.ts";
-import { moment, number, stateName } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Bar, Loading, Meter, Problem, State } from "../parts.tsx";
-import { go, usePlace } from "../place.ts";
-import type { Mark } from "../track.tsx";
-import { alike } from "./alike.ts";
-import { type Waiting, WaitingRows } from "./waiting.tsx";
+// The cluster overview: pending workloads, resource usage, top frameworks and recent events.
+import { useHistoryQuery, useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { Meter, UsageBar } from "../components/meter.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { formatNumber, formatTimestamp } from "../format.ts";
+import type { Mark } from "../layout/timeline.tsx";
+import { navigateTo, useUiLocation } from "../navigation.ts";
+import { groupMarks } from "./group-marks.ts";
+import { PendingList, type PendingView } from "./pending.tsx";
 
-interface Amounts {
+interface Resources {
   readonly cpus: number;
   readonly mem: number;
   readonly gpus: number;
@@ -19,76 +20,75 @@ interface Overview {
   readonly agents: Readonly<Record<string, number>>;
   readonly frameworks: number;
   readonly tasks: Readonly<Record<string, number>>;
-  readonly total: Amounts;
-  readonly used: Amounts;
-  readonly offered: Amounts;
+  readonly total: Resources;
+  readonly used: Resources;
+  readonly offered: Resources;
 }
 
-const WAITING_SHOWN = 5;
+const PENDING_ROWS_MAX = 5;
 
 export function OverviewPage() {
-  const { at } = usePlace();
-  const { data, error } = useView<Overview>("overview", { at }, at === "");
-  const waiting = useView<Waiting>("waiting", { at }, at === "").data;
+  const { data, error } = useView<Overview>("overview");
+  const pending = useView<PendingView>("waiting").data;
   if (data === null) return <Loading error={error} />;
   const { total, used, offered, leader } = data;
   return (
     <section>
-      <header className="one-head">
+      <header className="page-header">
         <h1>Overview</h1>
-        <span className="aside">
-          {leader === null ? "No master leads." : `Master ${leader.id} leads, in term ${leader.term}.`}
+        <span className="muted">
+          {leader === null ? "No leader" : `Leader: ${leader.id} (term ${leader.term})`}
         </span>
       </header>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <div className="cards">
-        <article className={waiting !== null && waiting.total > 0 ? "wide alert" : "wide"}>
-          <h2>Waiting for room</h2>
-          {waiting?.total === 0 && <p className="aside">Nobody.</p>}
-          <WaitingRows rows={waiting?.rows.slice(0, WAITING_SHOWN) ?? []} />
-          {waiting !== null && waiting.total > WAITING_SHOWN && (
-            <Link page="why">All {number(waiting.total)}</Link>
+        <article className={pending !== null && pending.total > 0 ? "wide alert" : "wide"}>
+          <h2>Pending workloads</h2>
+          {pending?.total === 0 && <p className="muted">No pending workloads.</p>}
+          <PendingList rows={pending?.rows.slice(0, PENDING_ROWS_MAX) ?? []} />
+          {pending !== null && pending.total > PENDING_ROWS_MAX && (
+            <Link page="why">View all {formatNumber(pending.total)}</Link>
           )}
         </article>
         <article className="wide">
           <h2>Resources</h2>
-          <Bar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
-          <Bar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
-          {total.gpus > 0 && <Bar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />}
+          <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
+          <UsageBar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
+          {total.gpus > 0 && (
+            <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />
+          )}
         </article>
         <article>
           <h2>Tasks</h2>
-          <Counts page="tasks" counts={data.tasks} none="No task runs." />
+          <StateCounts page="tasks" counts={data.tasks} emptyMessage="No active tasks." />
         </article>
         <article>
           <h2>Agents</h2>
-          <Counts page="agents" counts={data.agents} none="No agent is here." />
+          <StateCounts page="agents" counts={data.agents} emptyMessage="No agents." />
         </article>
-        <Users at={at} total={total} />
-        <Recent at={at} />
+        <TopFrameworks total={total} />
+        <RecentEvents />
       </div>
     </section>
   );
 }
 
-interface CountsProps {
+interface StateCountsProps {
   readonly page: string;
   readonly counts: Readonly<Record<string, number>>;
-  readonly none: string;
+  readonly emptyMessage: string;
 }
 
-function Counts({ page, counts, none }: CountsProps) {
-  const there = Object.entries(counts).filter(([, count]) => count > 0);
-  if (there.length === 0) return <p className="aside">{none}</p>;
+function StateCounts({ page, counts, emptyMessage }: StateCountsProps) {
+  const nonZero = Object.entries(counts).filter(([, count]) => count > 0);
+  if (nonZero.length === 0) return <p className="muted">{emptyMessage}</p>;
   return (
     <ul className="counts">
-      {there.map(([state, count]) => (
+      {nonZero.map(([state, count]) => (
         <li key={state}>
           <Link page={page} query={{ state }}>
-            <strong>{number(count)}</strong> <State name={state} />
-            <span className="unseen">
-              {page} that are {stateName(state)}
-            </span>
+            <strong>{formatNumber(count)}</strong> <StateLabel name={state} />
+            <span className="visually-hidden"> {page}</span>
           </Link>
         </li>
       ))}
@@ -96,7 +96,7 @@ function Counts({ page, counts, none }: CountsProps) {
   );
 }
 
-interface User {
+interface FrameworkUsage {
   readonly id: string;
   readonly name: string;
   readonly state: string;
@@ -105,25 +105,25 @@ interface User {
   readonly cpus: number;
 }
 
-function Users({ at, total }: { readonly at: string; readonly total: Amounts }) {
-  const query = { at, sort: "cpus", desc: "true", limit: "6" };
-  const { data } = useView<{ total: number; rows: User[] }>("frameworks", query, at === "");
-  const users = data?.rows.filter(({ tasks, ended }) => tasks + ended > 0) ?? [];
+function TopFrameworks({ total }: { readonly total: Resources }) {
+  const query = { sort: "cpus", desc: "true", limit: "6" };
+  const { data } = useView<{ total: number; rows: FrameworkUsage[] }>("frameworks", query);
+  const frameworks = data?.rows.filter(({ tasks, ended }) => tasks + ended > 0) ?? [];
   return (
     <article>
-      <h2>Who uses it</h2>
-      {data !== null && users.length === 0 && <p className="aside">Nobody at the moment.</p>}
-      <ul className="plain users">
-        {users.map(({ id, name, tasks, ended, cpus }) => (
+      <h2>Top frameworks</h2>
+      {data !== null && frameworks.length === 0 && <p className="muted">No framework has tasks.</p>}
+      <ul className="plain top-frameworks">
+        {frameworks.map(({ id, name, tasks, ended, cpus }) => (
           <li key={id}>
             <Link page={`frameworks/${encodeURIComponent(id)}`}>{name}</Link>
-            <span className="aside">
+            <span className="muted">
               {[
-                ...(tasks > 0 ? [`${number(tasks)} active`] : []),
-                ...(ended > 0 ? [`${number(ended)} done`] : []),
+                ...(tasks > 0 ? [`${formatNumber(tasks)} active`] : []),
+                ...(ended > 0 ? [`${formatNumber(ended)} completed`] : []),
               ].join(", ")}
             </span>
-            <Meter label={`${name} uses ${number(cpus)} CPUs`} parts={[cpus]} total={total.cpus} />
+            <Meter label={`${name} uses ${formatNumber(cpus)} CPUs`} parts={[cpus]} total={total.cpus} />
           </li>
         ))}
       </ul>
@@ -131,39 +131,40 @@ function Users({ at, total }: { readonly at: string; readonly total: Amounts }) 
   );
 }
 
-const SHOWN = 8;
-/** So many are looked at: those that are alike are one line. */
-const ASKED = 100;
+const RECENT_LINES_MAX = 8;
+/** More marks are fetched than shown, because similar ones collapse into one line. */
+const RECENT_MARKS_MAX = 100;
 
-function Recent({ at }: { readonly at: string }) {
-  const place = usePlace();
-  const { data } = useView<{ marks: Mark[] }>(
+function RecentEvents() {
+  const uiLocation = useUiLocation();
+  const { at } = uiLocation;
+  const { data } = useHistoryQuery<{ marks: Mark[] }>(
     "marks",
-    { to: at, limit: String(ASKED), newest: "true" },
+    { to: at, limit: String(RECENT_MARKS_MAX), newest: "true" },
     at === "",
   );
-  const lines = alike(data?.marks.toReversed() ?? []).slice(0, SHOWN);
+  const lines = groupMarks(data?.marks.toReversed() ?? []).slice(0, RECENT_LINES_MAX);
   return (
     <article>
-      <h2>{at === "" ? "What happened last" : "What had happened"}</h2>
-      {data?.marks.length === 0 && <p className="aside">Nobody came, went, failed or changed anything.</p>}
+      <h2>Recent events</h2>
+      {data?.marks.length === 0 && <p className="muted">No recent events.</p>}
       <ul className="plain marks">
         {lines.map(({ mark: { index, wall, text, kind }, others }) => (
           <li key={`${index}-${text}`} className={kind}>
             <button
               type="button"
-              title="Show this moment"
-              onClick={() => go({ ...place, at: new Date(wall).toISOString() })}
+              title="View the cluster at this time"
+              onClick={() => navigateTo({ ...uiLocation, at: new Date(wall).toISOString() })}
             >
-              <time>{moment(wall)}</time>
+              <time>{formatTimestamp(wall)}</time>
             </button>
             {text}
-            {others > 0 && `, and ${others + 1 < ASKED ? number(others) : "many"} more`}
+            {others > 0 && ` (and ${others + 1 < RECENT_MARKS_MAX ? formatNumber(others) : "many"} similar)`}
           </li>
         ))}
       </ul>
-      <p className="aside">
-        <Link page="events">All events</Link>
+      <p className="muted">
+        <Link page="events">View all events</Link>
       </p>
     </article>
   );

@@ -1,10 +1,19 @@
-// Who has how much of the cluster: roles by their dominant share, with weights, and quotas as marks on the same scale.
-import { useView } from "../api.ts";
-import { amount, memory, number, percent, resourceName } from "../format.ts";
-import { Link } from "../link.tsx";
-import { ListHead } from "../list-head.tsx";
-import { Loading, Meter, Problem } from "../parts.tsx";
-import { go, usePlace } from "../place.ts";
+// The roles page: each role's dominant share, weight and quota.
+
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { ListHeader } from "../components/list-header.tsx";
+import { Meter } from "../components/meter.tsx";
+import { ErrorMessage, Loading } from "../components/status.tsx";
+import {
+  formatCount,
+  formatMemory,
+  formatNumber,
+  formatPercent,
+  formatResource,
+  formatResourceName,
+} from "../format.ts";
+import { navigateTo, useUiLocation } from "../navigation.ts";
 
 interface Quota {
   readonly name: string;
@@ -27,44 +36,45 @@ interface Role {
   readonly quota: readonly Quota[];
 }
 
-const ROLES_SHOWN = "200";
+const ROLES_MAX = "200";
 
 export function RolesPage() {
-  const place = usePlace();
-  const { search = "" } = place.query;
-  const { data, error } = useView<{ total: number; rows: Role[] }>(
-    "roles",
-    { at: place.at, search, sort: "share", desc: "true", limit: ROLES_SHOWN },
-    place.at === "",
-  );
+  const uiLocation = useUiLocation();
+  const { search = "" } = uiLocation.query;
+  const { data, error } = useView<{ total: number; rows: Role[] }>("roles", {
+    search,
+    sort: "share",
+    desc: "true",
+    limit: ROLES_MAX,
+  });
   return (
     <section>
-      <ListHead
+      <ListHeader
         title="Roles"
         total={data?.total ?? null}
         label="Search roles"
         search={search}
-        onSearch={(words) => go({ ...place, query: { search: words } }, true)}
+        onSearch={(text) => navigateTo({ ...uiLocation, query: { search: text } }, { replace: true })}
       />
-      <p className="lead">
-        A role's share is the part that it holds of what it uses most. Whoever has the smallest share by
-        weight is offered what comes free.
+      <p className="intro">
+        A role's dominant share is the largest fraction of any one resource that is allocated to it. Free
+        resources are offered first to the role with the lowest weighted share.
       </p>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {data === null && <Loading error={error} />}
       <ul className="roles">
         {data?.rows.map((role) => (
           <RoleCard key={role.name} role={role} />
         ))}
       </ul>
-      {data?.total === 0 && <p className="empty">No role is like that.</p>}
+      {data?.total === 0 && <p className="empty">No matching roles.</p>}
     </section>
   );
 }
 
 function RoleCard({ role }: { readonly role: Role }) {
   const { name, weight, share, weightedShare, resource, cpus, mem, quota, competing, frameworks } = role;
-  const of = resource === null ? "" : ` of all ${resourceName(resource)}`;
+  const ofResource = resource === null ? "" : ` of cluster ${formatResourceName(resource)}`;
   const depth = name.split("/").length - 1;
   return (
     <li style={{ marginLeft: `${depth * 24}px` }}>
@@ -72,51 +82,51 @@ function RoleCard({ role }: { readonly role: Role }) {
         <header>
           <h2>{name}</h2>
           <span>
-            weight <strong>{number(weight)}</strong>
+            weight <strong>{formatNumber(weight)}</strong>
           </span>
           <span>
-            {number(frameworks)} {frameworks === 1 ? "framework" : "frameworks"}
-            {competing > 0 && `, ${number(competing)} ask for offers`}
+            {formatCount(frameworks, "framework")}
+            {competing > 0 && `, ${formatNumber(competing)} requesting offers`}
           </span>
-          <Link page={`why/${encodeURIComponent(name)}`}>Why?</Link>
+          <Link page={`why/${encodeURIComponent(name)}`}>Explain offers</Link>
         </header>
         <div className="bar">
           <span className="bar-label">Share</span>
-          <Meter label={`Share of ${name}: ${percent(share)}${of}`} parts={[share]} total={1} />
-          <span className="bar-words">
-            <strong>{percent(share)}</strong>
-            {of}
-            {weight !== 1 && `; ${percent(weightedShare)} by weight`}
+          <Meter label={`Share of ${name}: ${formatPercent(share)}${ofResource}`} parts={[share]} total={1} />
+          <span className="bar-value">
+            <strong>{formatPercent(share)}</strong>
+            {ofResource}
+            {weight !== 1 && ` (${formatPercent(weightedShare)} weighted)`}
           </span>
         </div>
-        {quota.map((each) => (
-          <QuotaBar key={each.name} quota={each} />
+        {quota.map((resourceQuota) => (
+          <QuotaBar key={resourceQuota.name} quota={resourceQuota} />
         ))}
-        <p className="aside">
-          uses {number(cpus)} CPUs and {memory(mem)}
+        <p className="muted">
+          Allocated: {formatResource("cpus", cpus)}, {formatMemory(mem)}
         </p>
       </article>
     </li>
   );
 }
 
-/** Up to the limit; the guarantee is a line on the way. */
+/** The bar's full width is the limit; a line marks the guarantee. */
 function QuotaBar({ quota: { name, used, guarantee, limit } }: { readonly quota: Quota }) {
   const bounds = [
-    ...(guarantee > 0 ? [`${amount(name, guarantee)} guaranteed`] : []),
-    ...(limit === null ? [] : [`at most ${amount(name, limit)}`]),
+    ...(guarantee > 0 ? [`${formatResource(name, guarantee)} guaranteed`] : []),
+    ...(limit === null ? [] : [`limit ${formatResource(name, limit)}`]),
   ].join(", ");
   return (
     <div className="bar">
       <span className="bar-label">Quota</span>
       <Meter
-        label={`${resourceName(name)}: ${amount(name, used)} used, ${bounds}`}
+        label={`${formatResourceName(name)}: ${formatResource(name, used)} used, ${bounds}`}
         parts={[used]}
         total={limit ?? Math.max(guarantee * 1.25, used)}
         mark={guarantee}
       />
-      <span className="bar-words">
-        {amount(name, used)} used; {bounds}
+      <span className="bar-value">
+        {formatResource(name, used)} used; {bounds}
       </span>
     </div>
   );

@@ -1,13 +1,22 @@
-// Services: what shall run and what does. One of them with its instances, the change that is under way, and its versions.
+// The service list, and the service details page with its instances, deployments and versions.
 
-import { useView } from "../api.ts";
-import { amount, clock, day, memory, moment, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Facts, Loading, Meter, Problem, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
-import { type Column, Table } from "../table.tsx";
-import { Causes } from "./diagnosis.tsx";
-import { ServiceOrders, UseVersion } from "./service-orders.tsx";
+import { RollBackToVersion, ServiceActions } from "../actions/service-actions.tsx";
+import { useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { Meter } from "../components/meter.tsx";
+import { PropertyList } from "../components/property-list.tsx";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import {
+  formatDateTime,
+  formatMemory,
+  formatNumber,
+  formatResource,
+  formatTime,
+  formatTimestamp,
+} from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { DiagnosisNotices } from "./diagnosis.tsx";
 
 interface ServiceRow {
   readonly id: string;
@@ -25,54 +34,59 @@ interface ServiceRow {
   readonly version: string;
 }
 
-const SERVICES: readonly Column<ServiceRow>[] = [
+const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "id",
     title: "Service",
     width: 1.6,
-    show: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
+    render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
-  { field: "state", title: "State", width: 1.7, show: ({ state, cause }) => <State name={cause ?? state} /> },
-  { field: "running", title: "Instances", show: (row) => <Instances row={row} /> },
+  {
+    field: "state",
+    title: "State",
+    width: 1.5,
+    render: ({ state, cause }) => <StateLabel name={cause ?? state} />,
+  },
+  { field: "running", title: "Instances", width: 2.6, render: (row) => <InstanceGauge row={row} /> },
   {
     field: "runs",
-    title: "Runs",
+    title: "Image or command",
     width: 1.6,
-    isExtra: true,
-    show: ({ runs }) => <code title={runs}>{runs}</code>,
+    isOptional: true,
+    render: ({ runs }) => <code title={runs}>{runs}</code>,
   },
   {
     field: "cpus",
-    title: "CPUs each",
+    title: "CPUs",
     isNumber: true,
-    width: 0.8,
-    isExtra: true,
-    show: ({ cpus }) => number(cpus),
+    width: 0.6,
+    isOptional: true,
+    render: ({ cpus }) => formatNumber(cpus),
   },
   {
     field: "mem",
-    title: "Memory each",
+    title: "Memory",
     isNumber: true,
-    width: 1,
-    isExtra: true,
-    show: ({ mem }) => memory(mem),
+    width: 0.8,
+    isOptional: true,
+    render: ({ mem }) => formatMemory(mem),
   },
   {
     field: "version",
-    title: "Changed",
+    title: "Updated",
     isNumber: true,
     width: 0.9,
-    isExtra: true,
-    show: ({ version }) => <time title={version}>{moment(Date.parse(version))}</time>,
+    isOptional: true,
+    render: ({ version }) => <time title={version}>{formatTimestamp(Date.parse(version))}</time>,
   },
 ];
 
-function Instances({ row: { wanted, running, unhealthy } }: { readonly row: ServiceRow }) {
-  const words = `${number(running)} of ${number(wanted)}${unhealthy > 0 ? `, ${number(unhealthy)} ill` : ""}`;
+function InstanceGauge({ row: { wanted, running, unhealthy } }: { readonly row: ServiceRow }) {
+  const text = `${formatNumber(running)} running${unhealthy > 0 ? ` (${formatNumber(unhealthy)} unhealthy)` : ""}, ${formatNumber(wanted)} desired`;
   return (
-    <span className="gauge">
-      <Meter label={`${words} run`} parts={[running]} total={Math.max(wanted, running)} />
-      <span>{words}</span>
+    <span className="gauge instances">
+      <Meter label={text} parts={[running]} total={Math.max(wanted, running)} />
+      <span>{text}</span>
     </span>
   );
 }
@@ -81,15 +95,14 @@ export function ServicesPage() {
   return (
     <Table
       path="services"
-      what="Services"
-      columns={SERVICES}
-      keyOf={({ id }) => id}
+      title="Services"
+      columns={SERVICE_COLUMNS}
+      rowKey={({ id }) => id}
       sort="id"
       states={["failing", "waiting", "deploying", "unhealthy"]}
-      none={
+      emptyMessage={
         <>
-          Nothing is kept running yet. <code>npx tepui service run --name site --image nginx -p 80</code>{" "}
-          begins.
+          No services. Create one with <code>npx tepui service run --name site --image nginx -p 80</code>.
         </>
       }
     />
@@ -109,7 +122,7 @@ interface Service extends ServiceRow {
     readonly isHealthy: boolean | null;
     readonly message: string | null;
   }[];
-  /** So many more instances there are. */
+  /** The number of instances omitted from `instances`. */
   readonly notShown: number;
   readonly deployments: readonly Deployment[];
   readonly versions: readonly Version[];
@@ -138,43 +151,44 @@ interface Version {
 }
 
 export function ServicePage({ id }: { readonly id: string }) {
-  const { at } = usePlace();
-  const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`, { at }, at === "");
+  const { at } = useUiLocation();
+  const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   const { state, cause, deployments, lastFailure, cpus, mem } = data;
   return (
     <section>
-      <header className="one-head">
+      <header className="page-header">
         <h1>{id.slice(1)}</h1>
-        <State name={cause ?? state} />
-        {at === "" && <ServiceOrders service={data} />}
+        <StateLabel name={cause ?? state} />
+        {at === "" && <ServiceActions service={data} />}
       </header>
-      <Problem error={error} />
-      {deployments.map((each) => (
-        <InProgress key={each.id} deployment={each} />
+      <ErrorMessage error={error} />
+      {deployments.map((item) => (
+        <DeploymentProgress key={item.id} deployment={item} />
       ))}
-      <Causes name={id} frameworkId={data.frameworkId} />
+      <DiagnosisNotices name={id} frameworkId={data.frameworkId} />
       <div className="cards">
         <article>
-          <h2>What shall run</h2>
-          <Facts
-            facts={[
-              ["Instances", <Instances key="instances" row={data} />],
-              ["Runs", <code key="runs">{data.runs}</code>],
-              ["Each has", `${amount("cpus", cpus)}, ${memory(mem)}`],
+          <h2>Definition</h2>
+          <PropertyList
+            items={[
+              ["Instances", <InstanceGauge key="instances" row={data} />],
+              ["Image or command", <code key="runs">{data.runs}</code>],
+              ["Resources per instance", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
               ["Role", data.role],
-              ["Changed", day(Date.parse(data.version))],
+              ["Updated", formatDateTime(Date.parse(data.version))],
             ]}
           />
         </article>
         <article>
           <h2>Last task failure</h2>
           {lastFailure === null ? (
-            <p className="aside">No task has exited or been killed.</p>
+            <p className="muted">No task has exited or been killed.</p>
           ) : (
             <>
               <p>
-                <State name={lastFailure.state} /> on {lastFailure.host} at <time>{day(lastFailure.at)}</time>
+                <StateLabel name={lastFailure.state} /> on {lastFailure.host} at{" "}
+                <time>{formatDateTime(lastFailure.at)}</time>
               </p>
               <p className="message">{lastFailure.message}</p>
             </>
@@ -182,25 +196,26 @@ export function ServicePage({ id }: { readonly id: string }) {
         </article>
       </div>
       <InstanceTable service={data} />
-      <Versions service={data} isLive={at === ""} />
+      <VersionTable service={data} isLive={at === ""} />
     </section>
   );
 }
 
-function InProgress({ deployment }: { readonly deployment: Deployment }) {
+function DeploymentProgress({ deployment }: { readonly deployment: Deployment }) {
   const { step, steps, startedAt, actions } = deployment;
   return (
     <div className="notice">
-      <strong>A change is under way</strong> since <time>{clock(startedAt)}</time>: step {step} of {steps}
+      <strong>Deployment in progress</strong> since <time>{formatTime(startedAt)}</time>: step {step} of{" "}
+      {steps}
       {actions.length > 0 &&
-        `, ${actions.map(({ action, specId }) => `${wordsOf(action)} ${specId}`).join(", ")}`}
+        `, ${actions.map(({ action, specId }) => `${formatAction(action)} ${specId}`).join(", ")}`}
       <Meter label={`Step ${step} of ${steps}`} parts={[step - 1, 1]} total={steps} />
     </div>
   );
 }
 
-/** `RestartApplication`: "restart". */
-function wordsOf(action: string): string {
+/** Turns `RestartApplication` into "restart". */
+function formatAction(action: string): string {
   return action.replace(/(Application|Pod)$/, "").toLowerCase();
 }
 
@@ -208,9 +223,9 @@ function InstanceTable({ service }: { readonly service: Service }) {
   const { instances, notShown, frameworkId, version } = service;
   return (
     <>
-      <h2 className="part">Instances</h2>
+      <h2 className="section-title">Instances</h2>
       <div className="scroll">
-        {instances.length === 0 && <p className="empty">There is none.</p>}
+        {instances.length === 0 && <p className="empty">No instances.</p>}
         {instances.length > 0 && (
           <table>
             <thead>
@@ -218,90 +233,90 @@ function InstanceTable({ service }: { readonly service: Service }) {
                 <th>Instance</th>
                 <th>State</th>
                 <th>Agent</th>
-                <th className="extra">Version</th>
+                <th className="optional">Version</th>
                 <th className="number">Since</th>
               </tr>
             </thead>
             <tbody>
-              {instances.map((each) => (
-                <tr key={each.id}>
-                  <td title={each.id}>
-                    {each.taskIds.length === 0 || frameworkId === null
-                      ? shortId(each.id)
-                      : each.taskIds.map((taskId) => (
+              {instances.map((item) => (
+                <tr key={item.id}>
+                  <td title={item.id}>
+                    {item.taskIds.length === 0 || frameworkId === null
+                      ? shortId(item.id)
+                      : item.taskIds.map((taskId) => (
                           <Link
                             key={taskId}
                             page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(taskId)}`}
                           >
-                            {shortId(each.id)}
+                            {shortId(item.id)}
                           </Link>
                         ))}
                   </td>
                   <td>
-                    <State name={each.isHealthy === false ? "unhealthy" : each.state} />
+                    <StateLabel name={item.isHealthy === false ? "unhealthy" : item.state} />
                   </td>
                   <td>
-                    {each.agentId === null ? (
-                      "none yet"
+                    {item.agentId === null ? (
+                      "not placed"
                     ) : (
-                      <Link page={`agents/${encodeURIComponent(each.agentId)}`}>{each.host}</Link>
+                      <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
                     )}
                   </td>
-                  <td className="extra">{each.version === version ? "newest" : "older"}</td>
+                  <td className="optional">{item.version === version ? "current" : "outdated"}</td>
                   <td className="number">
-                    <time title={day(each.since)}>{clock(each.since)}</time>
+                    <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
                   </td>
                 </tr>
               ))}
             </tbody>
           </table>
         )}
-        {notShown > 0 && <p className="aside">and {number(notShown)} more</p>}
+        {notShown > 0 && <p className="muted">and {formatNumber(notShown)} more</p>}
       </div>
     </>
   );
 }
 
-/** The first part of its UUID tells it from the others. */
+/** The first eight digits of the UUID are enough to tell instances apart. */
 function shortId(id: string): string {
   return id.replace(/^.*instance-/, "").slice(0, 8);
 }
 
-function Versions({ service, isLive }: { readonly service: Service; readonly isLive: boolean }) {
+function VersionTable({ service, isLive }: { readonly service: Service; readonly isLive: boolean }) {
   const { versions, version } = service;
   return (
     <>
-      <h2 className="part">Versions</h2>
+      <h2 className="section-title">Versions</h2>
       <div className="scroll">
         <table>
           <thead>
             <tr>
               <th>Version</th>
-              <th>Runs</th>
+              <th>Image or command</th>
               <th className="number">Instances</th>
-              <th className="number extra">CPUs</th>
-              <th className="number extra">Memory</th>
+              <th className="number optional">CPUs</th>
+              <th className="number optional">Memory</th>
               <th>
-                <span className="unseen">Orders</span>
+                <span className="visually-hidden">Actions</span>
               </th>
             </tr>
           </thead>
           <tbody>
-            {versions.map((each) => (
-              <tr key={each.version}>
+            {versions.map((item) => (
+              <tr key={item.version}>
                 <td>
-                  <time title={each.version}>{day(Date.parse(each.version))}</time>
-                  {each.version === version && " (this one runs)"}
+                  <time title={item.version}>{formatDateTime(Date.parse(item.version))}</time>
+                  {item.version === version && " (current)"}
                 </td>
                 <td>
-                  <code title={each.runs}>{each.runs}</code>
+                  <code title={item.runs}>{item.runs}</code>
                 </td>
-                <td className="number">{number(each.wanted)}</td>
-                <td className="number extra">{number(each.cpus)}</td>
-                <td className="number extra">{memory(each.mem)}</td>
+                <td className="number">{formatNumber(item.wanted)}</td>
+                <td className="number optional">{formatNumber(item.cpus)}</td>
+                <td className="number optional">{formatMemory(item.mem)}</td>
                 <td className="number">
-                  {isLive && each.version !== version && (
-                    <UseVersion service={service} version={each.version} title="Use this one" />
+                  {isLive && item.version !== version && (
+                    <RollBackToVersion service={service} version={item.version} title="Revert" />
                   )}
                 </td>
               </tr>

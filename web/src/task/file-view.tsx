@@ -1,112 +1,118 @@
-// A file as lines that follow its end; further up it is read back, by scrolling and by searching.
+// Displays a text file and follows its end. Scrolling up or searching loads earlier lines.
 import { memo, type ReactNode, useMemo, useSyncExternalStore } from "react";
-import { passedPath } from "../actions/pass.ts";
-import { coloured } from "./coloured.ts";
-import { type Block, openLine } from "./file-window.ts";
-import { FollowedFile, type SeenFile } from "./followed-file.ts";
-import { type Found, useReading } from "./reading.ts";
+import { parseAnsi } from "./ansi.ts";
+import { FileFollower, type FileSnapshot } from "./file-follower.ts";
+import { type Block, partialLine } from "./file-window.ts";
+import { downloadUrl } from "./sandbox-api.ts";
+import { type SearchMatch, useFileScroll } from "./use-file-scroll.ts";
 
-interface FileViewProps {
+export interface FileViewProps {
   readonly agentId: string;
   readonly path: string;
   readonly name: string;
-  /** It may grow. */
+  /** Whether the file may still grow. */
   readonly isLive: boolean;
-  /** What stands before the search. */
+  /** Toolbar items before the search field. */
   readonly children?: ReactNode;
 }
 
 export function FileView({ agentId, path, name, isLive, children }: FileViewProps) {
-  const file = useMemo(() => new FollowedFile(agentId, path, isLive), [agentId, path, isLive]);
-  const seen = useSyncExternalStore(file.subscribe, file.seen);
-  const { box, found, state, isAtEnd, ...reading } = useReading(file, seen);
-  const download = passedPath(`agents/${agentId}/files/download?${new URLSearchParams({ path })}`);
+  const file = useMemo(() => new FileFollower(agentId, path, isLive), [agentId, path, isLive]);
+  const snapshot = useSyncExternalStore(file.subscribe, file.getSnapshot);
+  const { container, match, searchStatus, isAtEnd, ...scroll } = useFileScroll(file, snapshot);
+
   return (
     <div className="file-view">
       <form
         className="file-tools"
         onSubmit={(event) => {
           event.preventDefault();
-          const words = new FormData(event.currentTarget).get("words");
-          void reading.search(String(words).toLowerCase());
+          const term = new FormData(event.currentTarget).get("term");
+          void scroll.search(String(term).toLowerCase());
         }}
       >
         {children}
         <input
           type="search"
-          name="words"
+          name="term"
           aria-label={`Search ${name}`}
-          placeholder="Search, Enter for the one before"
-          onChange={reading.forget}
+          placeholder="Search (Enter for previous match)"
+          onChange={scroll.clearSearch}
         />
-        <span role="status">{state}</span>
-        <a href={download} download>
+        <span role="status">{searchStatus}</span>
+        <a href={downloadUrl(agentId, path)} download>
           Download
         </a>
       </form>
-      {seen.problem !== null && (
-        <p className="problem" role="status">
-          {seen.problem}
+      {snapshot.error !== null && (
+        <p className="error" role="status">
+          {snapshot.error}
         </p>
       )}
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to be reached by the keyboard */}
-      <section className="log-lines" aria-label={name} ref={box} onScroll={reading.look} tabIndex={0}>
-        <Lines seen={seen} found={found} />
+      <section
+        className="log-lines"
+        aria-label={name}
+        ref={container}
+        onScroll={scroll.onScroll}
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
+        tabIndex={0}
+      >
+        <Lines snapshot={snapshot} match={match} />
       </section>
       {!isAtEnd && (
-        <button type="button" className="to-end" onClick={reading.toEnd}>
-          To the end
+        <button type="button" className="jump-to-end" onClick={scroll.jumpToEnd}>
+          Jump to end
         </button>
       )}
     </div>
   );
 }
 
-function Lines({ seen, found }: { readonly seen: SeenFile; readonly found: Found | null }) {
-  const { window: lines, problem } = seen;
-  if (lines === null) return <p className="empty">{problem === null ? "Asking …" : ""}</p>;
-  const open = openLine(lines);
-  if (lines.blocks.length === 0 && open === "") return <p className="empty">Nothing is written here yet.</p>;
+function Lines({ snapshot, match }: { readonly snapshot: FileSnapshot; readonly match: SearchMatch | null }) {
+  const { window: lines, error } = snapshot;
+  if (lines === null) return <p className="empty">{error === null ? "Loading…" : ""}</p>;
+  const partial = partialLine(lines);
+  if (lines.blocks.length === 0 && partial === "") return <p className="empty">This file is empty.</p>;
   return (
     <>
       {lines.blocks.map((block) => (
-        <BlockLines key={block.offset} block={block} found={found?.offset === block.offset ? found : null} />
+        <BlockLines key={block.offset} block={block} match={match?.offset === block.offset ? match : null} />
       ))}
-      {open !== "" && <Line text={open} place="open" words={null} />}
+      {partial !== "" && <Line text={partial} lineId="partial" term={null} />}
     </>
   );
 }
 
 const BlockLines = memo(function BlockLines({
   block,
-  found,
+  match,
 }: {
   readonly block: Block;
-  readonly found: Found | null;
+  readonly match: SearchMatch | null;
 }) {
-  return block.lines.map((text, at) => {
-    const place = `${block.offset}:${at}`;
-    return <Line key={place} text={text} place={place} words={found?.line === at ? found.words : null} />;
+  return block.lines.map((text, index) => {
+    const lineId = `${block.offset}:${index}`;
+    return <Line key={lineId} text={text} lineId={lineId} term={match?.line === index ? match.term : null} />;
   });
 });
 
 interface LineProps {
   readonly text: string;
-  readonly place: string;
-  /** That were found here; null in all other lines. */
-  readonly words: string | null;
+  readonly lineId: string;
+  /** The search term on the matching line; null on all other lines. */
+  readonly term: string | null;
 }
 
-function Line({ text, place, words }: LineProps) {
-  let at = 0;
+function Line({ text, lineId, term }: LineProps) {
+  let index = 0;
   return (
-    <div className={words === null ? "line" : "line found"} data-line={place}>
-      {coloured(text).map((piece) => {
-        const key = at;
-        at += piece.text.length;
+    <div className={term === null ? "line" : "line match"} data-line={lineId}>
+      {parseAnsi(text).map((segment) => {
+        const key = index;
+        index += segment.text.length;
         return (
-          <span key={key} className={piece.look || undefined}>
-            {words === null ? piece.text : <Marked text={piece.text} words={words} />}
+          <span key={key} className={segment.className || undefined}>
+            {term === null ? segment.text : <Highlighted text={segment.text} term={term} />}
           </span>
         );
       })}
@@ -115,15 +121,15 @@ function Line({ text, place, words }: LineProps) {
   );
 }
 
-function Marked({ text, words }: { readonly text: string; readonly words: string }) {
+function Highlighted({ text, term }: { readonly text: string; readonly term: string }) {
   const lower = text.toLowerCase();
-  // Some letters are longer when they are small.
+  // Lowercasing changes the length of some characters, which would shift the offsets.
   if (lower.length !== text.length) return text;
   const parts: ReactNode[] = [];
   let from = 0;
-  for (let at = lower.indexOf(words); at >= 0; at = lower.indexOf(words, from)) {
-    const end = at + words.length;
-    parts.push(text.slice(from, at), <mark key={at}>{text.slice(at, end)}</mark>);
+  for (let index = lower.indexOf(term); index >= 0; index = lower.indexOf(term, from)) {
+    const end = index + term.length;
+    parts.push(text.slice(from, index), <mark key={index}>{text.slice(index, end)}</mark>);
     from = end;
   }
   return [...parts, text.slice(from)];

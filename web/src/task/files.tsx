@@ -1,69 +1,41 @@
-// The folder of a task: what is in it, to look at and to take along.
-import { useEffect, useState } from "react";
-import { call, passedPath } from "../actions/pass.ts";
-import { day } from "../format.ts";
-import { Link } from "../link.tsx";
-import { usePlace } from "../place.ts";
-import { bytesOf } from "./bytes.ts";
-import { FileView } from "./file-view.tsx";
-import { repeat } from "./repeat.ts";
-import { size as shown } from "./sizes.ts";
-import type { Whereabouts } from "./where.ts";
+// The file browser for a task's sandbox.
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "../components/link.tsx";
+import { Loading } from "../components/status.tsx";
+import { formatBytes, formatDateTime } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { FileView, type FileViewProps } from "./file-view.tsx";
+import { downloadUrl, listFiles, readFile } from "./sandbox-api.ts";
+import type { TaskLocation } from "./task-location.ts";
 
-interface ListedFile {
-  readonly name: string;
-  readonly isFolder: boolean;
-  readonly size: number;
-  /** Milliseconds since the epoch. */
-  readonly changedAt: number;
+/** The URL parameter that holds the directory, relative to the sandbox. */
+const DIR_PARAM = "folder";
+const POLL_MS = 3_000;
+/** A file is treated as binary if this many leading bytes contain a NUL. */
+const SNIFF_BYTES = 4_096;
+
+interface FilesProps {
+  readonly taskLocation: TaskLocation;
+  readonly isLive: boolean;
 }
 
-interface FileInfo {
-  readonly path: string;
-  readonly size?: number;
-  readonly mode?: number;
-  readonly mtime?: { readonly nanoseconds: number };
-}
-
-const TYPE_BITS = 0o170_000;
-const FOLDER_BITS = 0o040_000;
-const NANOSECONDS_PER_MS = 1_000_000;
-const AGAIN_MS = 3_000;
-/** A file with a byte 0 among so many is no text. */
-const LOOKED_AT_BYTES = 4_096;
-
-/** Folders come first. */
-export async function filesIn(agentId: string, path: string): Promise<readonly ListedFile[]> {
-  const answer = await call<{ list_files: { file_infos?: readonly FileInfo[] } }>(
-    `agents/${agentId}`,
-    "LIST_FILES",
-    { path },
-  );
-  const files = (answer.list_files.file_infos ?? []).map(({ path: whole, size = 0, mode = 0, mtime }) => ({
-    name: whole.split("/").at(-1) ?? whole,
-    isFolder: (mode & TYPE_BITS) === FOLDER_BITS,
-    size,
-    changedAt: (mtime?.nanoseconds ?? 0) / NANOSECONDS_PER_MS,
-  }));
-  return files.sort((a, b) => Number(b.isFolder) - Number(a.isFolder));
-}
-
-export function Files({ place, isLive }: { readonly place: Whereabouts; readonly isLive: boolean }) {
-  const { page, query } = usePlace();
-  const { file = "", folder = "" } = query;
-  const parts = folder === "" ? [] : folder.split("/");
+export function Files({ taskLocation: { agentId, sandbox }, isLive }: FilesProps) {
+  const { page, query } = useUiLocation();
+  const { file = "", [DIR_PARAM]: dir = "" } = query;
+  const segments = dir === "" ? [] : dir.split("/");
+  const path = [sandbox, dir, file].filter((part) => part !== "").join("/");
   return (
     <section className="files">
-      <nav aria-label="Folder" className="crumbs">
+      <nav aria-label="Directory" className="breadcrumbs">
         <Link page={page} query={{ show: "files" }}>
           Sandbox
         </Link>
-        {parts.map((part, at) => {
-          const above = parts.slice(0, at + 1).join("/");
+        {segments.map((segment, index) => {
+          const ancestor = segments.slice(0, index + 1).join("/");
           return (
-            <span key={above}>
-              <Link page={page} query={{ show: "files", folder: above }}>
-                {part}
+            <span key={ancestor}>
+              <Link page={page} query={{ show: "files", [DIR_PARAM]: ancestor }}>
+                {segment}
               </Link>
             </span>
           );
@@ -71,30 +43,31 @@ export function Files({ place, isLive }: { readonly place: Whereabouts; readonly
         {file !== "" && <span aria-current="page">{file}</span>}
       </nav>
       {file === "" ? (
-        <Folder place={place} folder={folder} isLive={isLive} />
+        <DirListing agentId={agentId} path={path} dir={dir} isLive={isLive} />
       ) : (
-        <Look place={place} path={pathOf(place, folder, file)} name={file} isLive={isLive} />
+        <FilePreview agentId={agentId} path={path} name={file} isLive={isLive} />
       )}
     </section>
   );
 }
 
-function pathOf({ sandbox }: Whereabouts, folder: string, name = ""): string {
-  return [sandbox, folder, name].filter((part) => part !== "").join("/");
-}
-
-interface FolderProps {
-  readonly place: Whereabouts;
-  readonly folder: string;
+interface DirListingProps {
+  readonly agentId: string;
+  readonly path: string;
+  /** `path`, relative to the sandbox. */
+  readonly dir: string;
   readonly isLive: boolean;
 }
 
-function Folder({ place, folder, isLive }: FolderProps) {
-  const { page } = usePlace();
-  const path = pathOf(place, folder);
-  const { files, problem } = useFolder(place.agentId, path, isLive);
-  if (files === null) return <p className="empty">{problem ?? "Asking …"}</p>;
-  if (files.length === 0) return <p className="empty">Nothing in this folder.</p>;
+function DirListing({ agentId, path, dir, isLive }: DirListingProps) {
+  const { page } = useUiLocation();
+  const { data: entries, error } = useQuery({
+    queryKey: ["files", agentId, path, isLive],
+    queryFn: () => listFiles(agentId, path),
+    refetchInterval: isLive && POLL_MS,
+  });
+  if (entries === undefined || error !== null) return <Loading error={error?.message ?? null} />;
+  if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   return (
     <div className="scroll">
       <table>
@@ -104,30 +77,29 @@ function Folder({ place, folder, isLive }: FolderProps) {
             <th scope="col" className="number">
               Size
             </th>
-            <th scope="col">Changed</th>
+            <th scope="col">Modified</th>
             <th scope="col">
-              <span className="unseen">Download</span>
+              <span className="visually-hidden">Download</span>
             </th>
           </tr>
         </thead>
         <tbody>
-          {files.map(({ name, isFolder, size, changedAt }) => {
-            const below = folder === "" ? name : `${folder}/${name}`;
-            const target = isFolder ? { folder: below } : { folder, file: name };
-            const words = new URLSearchParams({ path: `${path}/${name}` });
+          {entries.map(({ name, isDir, size, modifiedAt }) => {
+            const subdir = dir === "" ? name : `${dir}/${name}`;
+            const target = isDir ? { [DIR_PARAM]: subdir } : { [DIR_PARAM]: dir, file: name };
             return (
               <tr key={name}>
                 <td>
                   <Link page={page} query={{ show: "files", ...target }}>
-                    {isFolder ? `${name}/` : name}
+                    {isDir ? `${name}/` : name}
                   </Link>
                 </td>
-                <td className="number">{isFolder ? "" : shown(size)}</td>
-                <td>{day(changedAt)}</td>
+                <td className="number">{isDir ? "" : formatBytes(size)}</td>
+                <td>{formatDateTime(modifiedAt)}</td>
                 <td>
-                  {!isFolder && (
-                    <a href={passedPath(`agents/${place.agentId}/files/download?${words}`)} download>
-                      Download<span className="unseen"> {name}</span>
+                  {!isDir && (
+                    <a href={downloadUrl(agentId, `${path}/${name}`)} download>
+                      Download<span className="visually-hidden"> {name}</span>
                     </a>
                   )}
                 </td>
@@ -140,53 +112,16 @@ function Folder({ place, folder, isLive }: FolderProps) {
   );
 }
 
-function useFolder(agentId: string, path: string, isLive: boolean) {
-  const [seen, setSeen] = useState<{ files: readonly ListedFile[] | null; problem: string | null }>({
-    files: null,
-    problem: null,
+function FilePreview(props: FileViewProps) {
+  const { agentId, path, name } = props;
+  const { data: isBinary = false } = useQuery({
+    queryKey: ["is-binary", agentId, path],
+    queryFn: async () => (await readFile(agentId, path, 0, SNIFF_BYTES)).bytes.includes(0),
   });
-  useEffect(
-    () =>
-      repeat(async (isOver) => {
-        const found = await filesIn(agentId, path).then(
-          (files) => ({ files, problem: null }),
-          (error: Error) => ({ files: null, problem: error.message }),
-        );
-        if (!isOver()) setSeen(found);
-        return isLive ? AGAIN_MS : null;
-      }),
-    [agentId, path, isLive],
-  );
-  return seen;
-}
-
-interface LookProps {
-  readonly place: Whereabouts;
-  readonly path: string;
-  readonly name: string;
-  readonly isLive: boolean;
-}
-
-function Look({ place: { agentId }, path, name, isLive }: LookProps) {
-  const [isText, setText] = useState(true);
-  useEffect(() => {
-    let isOver = false;
-    const fields = { path, offset: 0, length: LOOKED_AT_BYTES };
-    call<{ read_file: { data?: string } }>(`agents/${agentId}`, "READ_FILE", fields).then(
-      ({ read_file: { data = "" } }) => {
-        if (!isOver) setText(!bytesOf(data).includes(0));
-      },
-      () => undefined,
-    );
-    return () => {
-      isOver = true;
-    };
-  }, [agentId, path]);
-  if (isText) return <FileView agentId={agentId} path={path} name={name} isLive={isLive} />;
-  const words = new URLSearchParams({ path });
+  if (!isBinary) return <FileView {...props} />;
   return (
     <p className="empty">
-      {name} is no text. <a href={passedPath(`agents/${agentId}/files/download?${words}`)}>Download it</a>
+      {name} is a binary file. <a href={downloadUrl(agentId, path)}>Download</a>
     </p>
   );
 }

@@ -1,28 +1,33 @@
-// Looks for words in the lines of a window, from its end upwards.
-import { coloured } from "./coloured.ts";
+// Searches the lines of a file window backward.
+
+import { parseAnsi } from "./ansi.ts";
 import type { FileWindow } from "./file-window.ts";
 
-/** A line by the offset of its block, and its number there. */
-export interface LinePlace {
+/** Identifies a line by the offset of its block and its index in that block. */
+export interface LinePosition {
   readonly offset: number;
   readonly line: number;
 }
 
-/** @param wanted in small letters @param above only lines above this one; null for all */
-export function lastWith({ blocks }: FileWindow, wanted: string, above: LinePlace | null): LinePlace | null {
+/** @param term in lowercase @param above search only above this line; null searches all lines */
+export function findLastLine(
+  { blocks }: FileWindow,
+  term: string,
+  above: LinePosition | null,
+): LinePosition | null {
   for (const { offset, lines } of blocks.toReversed()) {
     if (above !== null && offset > above.offset) continue;
     const until = offset === above?.offset ? above.line : lines.length;
-    const line = lines.slice(0, until).findLastIndex((text) => plain(text).includes(wanted));
+    const line = lines.slice(0, until).findLastIndex((text) => toSearchText(text).includes(term));
     if (line >= 0) return { offset, line };
   }
   return null;
 }
 
-function plain(line: string): string {
+function toSearchText(line: string): string {
   const text = line.includes("\u001b")
-    ? coloured(line)
-        .map((piece) => piece.text)
+    ? parseAnsi(line)
+        .map((segment) => segment.text)
         .join("")
     : line;
   return text.toLowerCase();

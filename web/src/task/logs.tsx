@@ -1,48 +1,47 @@
-// What a task has written, as it writes.
-import { useEffect, useState } from "react";
+// Streams a task's stdout or stderr.
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
 import { FileView } from "./file-view.tsx";
-import { filesIn } from "./files.tsx";
-import type { Whereabouts } from "./where.ts";
+import { listFiles } from "./sandbox-api.ts";
+import type { TaskLocation } from "./task-location.ts";
 
-const FILES = [
-  ["stdout", "Output"],
-  ["stderr", "Errors"],
-] as const;
-type LogName = (typeof FILES)[number][0];
+const STREAMS = ["stdout", "stderr"] as const;
+type Stream = (typeof STREAMS)[number];
 
-export function Logs({ place, isLive }: { readonly place: Whereabouts; readonly isLive: boolean }) {
-  const { agentId, sandbox } = place;
-  const [name, setName] = useState<LogName>("stdout");
-  useEffect(() => {
-    let isOver = false;
-    // Who has written nothing but errors is asked for these.
-    filesIn(agentId, sandbox).then(
-      (files) => {
-        const sizeOf = (wanted: LogName) => files.find((file) => file.name === wanted)?.size ?? 0;
-        if (!isOver && sizeOf("stdout") === 0 && sizeOf("stderr") > 0) setName("stderr");
-      },
-      () => undefined,
-    );
-    return () => {
-      isOver = true;
-    };
-  }, [agentId, sandbox]);
+interface LogsProps {
+  readonly taskLocation: TaskLocation;
+  readonly isLive: boolean;
+}
+
+export function Logs({ taskLocation: { agentId, sandbox }, isLive }: LogsProps) {
+  const [selected, setSelected] = useState<Stream | null>(null);
+  const { data: initial = "stdout" } = useQuery({
+    queryKey: ["initial-stream", agentId, sandbox],
+    queryFn: () => findInitialStream(agentId, sandbox),
+  });
+  const name = selected ?? initial;
   return (
-    <FileView
-      key={name}
-      agentId={agentId}
-      path={`${sandbox}/${name}`}
-      name={name === "stdout" ? "Output" : "Errors"}
-      isLive={isLive}
-    >
-      <fieldset className="choice">
-        <legend className="unseen">Which file</legend>
-        {FILES.map(([each, title]) => (
-          <button type="button" key={each} aria-pressed={each === name} onClick={() => setName(each)}>
-            {title}
+    <FileView key={name} agentId={agentId} path={`${sandbox}/${name}`} name={name} isLive={isLive}>
+      <fieldset className="button-group">
+        <legend className="visually-hidden">Log stream</legend>
+        {STREAMS.map((stream) => (
+          <button
+            type="button"
+            key={stream}
+            aria-pressed={stream === name}
+            onClick={() => setSelected(stream)}
+          >
+            {stream}
           </button>
         ))}
       </fieldset>
     </FileView>
   );
+}
+
+/** Returns stderr if the task has written only to stderr. */
+async function findInitialStream(agentId: string, sandbox: string): Promise<Stream> {
+  const files = await listFiles(agentId, sandbox);
+  const sizeOf = (stream: Stream) => files.find(({ name }) => name === stream)?.size ?? 0;
+  return sizeOf("stdout") === 0 && sizeOf("stderr") > 0 ? "stderr" : "stdout";
 }

@@ -1,16 +1,18 @@
-// One task: how it is, what it writes, its files, and a shell inside.
-import { StopTask } from "../actions/cluster.tsx";
-import { useView } from "../api.ts";
-import { day, memory, number } from "../format.ts";
-import { Link } from "../link.tsx";
-import { Facts, Loading, State } from "../parts.tsx";
-import { usePlace } from "../place.ts";
+// The task details page, with tabs for logs, files and a shell.
+
+import { StopTask } from "../actions/task-actions.tsx";
+import { useHistoryQuery, useView } from "../api/history.ts";
+import { Link } from "../components/link.tsx";
+import { PropertyList } from "../components/property-list.tsx";
+import { Loading, StateLabel } from "../components/status.tsx";
+import { formatDateTime, formatMemory, formatResource } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
 import { Files } from "./files.tsx";
 import { Logs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { Statistics } from "./statistics.tsx";
+import { type TaskLocation, useTaskLocation } from "./task-location.ts";
 import "./task.css";
-import { useWhereabouts, type Whereabouts } from "./where.ts";
 
 interface Task {
   readonly id: string;
@@ -26,7 +28,7 @@ interface Task {
   readonly history: readonly { readonly state: string; readonly at: number }[];
 }
 
-const PARTS = [
+const TABS = [
   ["", "Overview"],
   ["logs", "Logs"],
   ["files", "Files"],
@@ -35,67 +37,75 @@ const PARTS = [
 ] as const;
 
 export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }) {
-  const { at } = usePlace();
+  const { at } = useUiLocation();
   const path = `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`;
-  const { data, error } = useView<Task>(path, { at }, at === "");
+  const { data, error } = useView<Task>(path);
   if (data === null) return <Loading error={error} />;
-  return <TaskShown task={data} at={at} />;
+  return <TaskDetails task={data} at={at} />;
 }
 
-function TaskShown({ task, at }: { readonly task: Task; readonly at: string }) {
-  const { page, query } = usePlace();
-  const { show = "" } = query;
-  const { place, problem } = useWhereabouts(task);
+function TaskDetails({ task, at }: { readonly task: Task; readonly at: string }) {
+  const { page, query } = useUiLocation();
+  const tab = query.show ?? "";
+  const { taskLocation, error } = useTaskLocation(task);
   const isRunning = at === "" && /RUNNING|STARTING|KILLING/.test(task.state);
   return (
     <section>
-      <header className="task-head">
+      <header className="task-header">
         <h1>
-          {task.id} <State name={task.state} />
+          {task.id} <StateLabel name={task.state} />
         </h1>
-        {place !== null && <StopTask {...task} {...place} isRunning={isRunning} />}
+        {taskLocation !== null && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
-      <nav aria-label="Task" className="parts">
-        {PARTS.filter(([name]) => name !== "terminal" || place?.hasTerminal === true).map(([name, title]) => (
-          <Link key={name} page={page} query={{ show: name }} isCurrent={name === show}>
-            {title}
-          </Link>
-        ))}
+      <nav aria-label="Task" className="tabs">
+        {TABS.filter(([name]) => name !== "terminal" || taskLocation?.hasTerminal === true).map(
+          ([name, title]) => (
+            <Link key={name} page={page} query={{ show: name }} isCurrent={name === tab}>
+              {title}
+            </Link>
+          ),
+        )}
       </nav>
-      {show === "" ? (
-        <Overview task={task} at={at} place={isRunning ? place : null} />
+      {tab === "" ? (
+        <Overview task={task} at={at} taskLocation={isRunning ? taskLocation : null} />
       ) : (
-        <OnAgent show={show} place={place} problem={problem} isRunning={isRunning} isPast={at !== ""} />
+        <AgentTab
+          tab={tab}
+          taskLocation={taskLocation}
+          error={error}
+          isRunning={isRunning}
+          isPast={at !== ""}
+        />
       )}
     </section>
   );
 }
 
-interface OnAgentProps {
-  readonly show: string;
-  readonly place: Whereabouts | null;
-  /** Why it is not known where the task is. */
-  readonly problem: string | null;
+interface AgentTabProps {
+  readonly tab: string;
+  readonly taskLocation: TaskLocation | null;
+  /** Why the task's location could not be loaded. */
+  readonly error: string | null;
   readonly isRunning: boolean;
   readonly isPast: boolean;
 }
 
-/** What its agent has to be asked for, which knows only how it is now. */
-function OnAgent({ show, place, problem, isRunning, isPast }: OnAgentProps) {
-  if (place === null) return <p className="empty">{problem ?? "Asking where it is …"}</p>;
-  if ((show === "shell" || show === "terminal") && !isRunning)
+/** The tabs that query the agent. The agent has no history, so they always show the present. */
+function AgentTab({ tab, taskLocation, error, isRunning, isPast }: AgentTabProps) {
+  if (taskLocation === null) return <p className="empty">{error ?? "Loading…"}</p>;
+  if ((tab === "shell" || tab === "terminal") && !isRunning)
     return (
       <p className="empty">
-        A {show} opens only in a task that runs{isPast ? ", and only now" : ""}.
+        A {tab} is available only for a running task{isPast ? " in the live view" : ""}.
       </p>
     );
   return (
     <>
-      {isPast && <p className="aside">Its files are shown as they are now.</p>}
-      {show === "logs" && <Logs place={place} isLive={isRunning} />}
-      {show === "files" && <Files place={place} isLive={isRunning} />}
-      {show === "shell" && <Shell key="shell" place={place} isOwn={false} />}
-      {show === "terminal" && <Shell key="terminal" place={place} isOwn />}
+      {isPast && <p className="muted">Files have no history. Showing their current contents.</p>}
+      {tab === "logs" && <Logs taskLocation={taskLocation} isLive={isRunning} />}
+      {tab === "files" && <Files taskLocation={taskLocation} isLive={isRunning} />}
+      {tab === "shell" && <Shell key="shell" taskLocation={taskLocation} isAttach={false} />}
+      {tab === "terminal" && <Shell key="terminal" taskLocation={taskLocation} isAttach />}
     </>
   );
 }
@@ -103,17 +113,17 @@ function OnAgent({ show, place, problem, isRunning, isPast }: OnAgentProps) {
 interface OverviewProps {
   readonly task: Task;
   readonly at: string;
-  /** Null for one that does not run now. */
-  readonly place: Whereabouts | null;
+  /** Null unless the task is running now. */
+  readonly taskLocation: TaskLocation | null;
 }
 
-function Overview({ task, at, place }: OverviewProps) {
+function Overview({ task, at, taskLocation }: OverviewProps) {
   return (
     <div className="cards">
       <article>
-        <h2>Where</h2>
-        <Facts
-          facts={[
+        <h2>Details</h2>
+        <PropertyList
+          items={[
             [
               "Framework",
               <Link key="framework" page={`frameworks/${encodeURIComponent(task.frameworkId)}`}>
@@ -127,48 +137,48 @@ function Overview({ task, at, place }: OverviewProps) {
               </Link>,
             ],
             ["Role", task.role],
-            ["Has", `${number(task.cpus)} CPUs, ${memory(task.mem)}`],
+            ["Resources", `${formatResource("cpus", task.cpus)}, ${formatMemory(task.mem)}`],
           ]}
         />
       </article>
       <article>
-        <h2>States</h2>
+        <h2>Status history</h2>
         <ol className="plain">
           <li>
-            <time>{day(task.launchedAt)}</time> launched
+            <time>{formatDateTime(task.launchedAt)}</time> launched
           </li>
           {task.history.map(({ state, at: when }) => (
             <li key={`${state} ${when}`}>
-              <time>{day(when)}</time> <State name={state} />
+              <time>{formatDateTime(when)}</time> <StateLabel name={state} />
             </li>
           ))}
         </ol>
       </article>
-      {place !== null && place.containers.length > 0 && (
+      {taskLocation !== null && taskLocation.containers.length > 0 && (
         <article className="wide">
-          <h2>Use</h2>
-          <Statistics place={place} />
+          <h2>Resource usage</h2>
+          <Statistics taskLocation={taskLocation} />
         </article>
       )}
-      <InTheLog id={task.id} since={task.launchedAt} at={at} />
+      <TaskEvents id={task.id} since={task.launchedAt} at={at} />
     </div>
   );
 }
 
-function InTheLog({ id, since, at }: { readonly id: string; readonly since: number; readonly at: string }) {
+function TaskEvents({ id, since, at }: { readonly id: string; readonly since: number; readonly at: string }) {
   const query = { about: id, from: String(since), to: at, limit: "50" };
-  const { data } = useView<{ events: { index: number; wall: number; text: string }[] }>(
+  const { data } = useHistoryQuery<{ events: { index: number; wall: number; text: string }[] }>(
     "events",
     query,
     at === "",
   );
   return (
     <article className="wide">
-      <h2>In the log</h2>
+      <h2>Events</h2>
       <ul className="plain">
         {data?.events.map(({ index, wall, text }) => (
           <li key={`${index} ${text}`}>
-            <time>{day(wall)}</time> {text}
+            <time>{formatDateTime(wall)}</time> {text}
           </li>
         ))}
       </ul>

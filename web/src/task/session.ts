@@ -1,104 +1,101 @@
-// A terminal in a task's container, from this side: of a command that is launched by a call, or of the task itself; joined by a
-// WebSocket that carries the agent's own messages both ways.
-import { containerId } from "../actions/cluster.tsx";
-import { call, pass, passedPath } from "../actions/pass.ts";
-import { base64Of, bytesOf } from "./bytes.ts";
-import { RecordReader, recordOf } from "./records.ts";
-import type { Whereabouts } from "./where.ts";
+// The client side of a terminal session in a task's container: either a new shell or the task's own TTY. A WebSocket carries the
+// agent's ProcessIO messages in both directions.
 
-export interface Size {
+import { operatorCall, proxyRequest, proxyUrl } from "../api/proxy.ts";
+import { fromBase64, toBase64 } from "./bytes.ts";
+import { encodeRecord, RecordDecoder } from "./recordio.ts";
+import { type TaskLocation, toContainerId } from "./task-location.ts";
+
+export interface TerminalSize {
   readonly rows: number;
   readonly columns: number;
 }
 
 export interface Session {
-  type(text: string): void;
-  resize(size: Size): void;
-  /** Ends the command, if it has not ended; a task runs on. */
+  sendInput(text: string): void;
+  resize(size: TerminalSize): void;
+  /** Closes the connection, which terminates a shell. An attached task keeps running. */
   close(): void;
 }
 
-export interface Wanted {
-  readonly place: Whereabouts;
-  /** The task's own terminal; else one with a new shell. */
-  readonly isOwn: boolean;
+export interface SessionTarget {
+  readonly taskLocation: TaskLocation;
+  /** True attaches to the task's TTY; false launches a new shell. */
+  readonly isAttach: boolean;
 }
 
 interface ProcessIo {
   readonly data?: { readonly data?: string };
 }
 
-/**
- * The container's own, with line editing if it has that. Where no locale is set that would take the letters of most languages
- * for orders, such as one to fetch a line out of its history.
- */
+/** Prefers bash for its line editing. Without a locale, readline would interpret non-ASCII characters as editing commands. */
 const SHELL =
   '[ -n "$LANG" ] || export LANG=C.UTF-8; if command -v bash >/dev/null; then exec bash; else exec sh; fi';
-const CLOSED_IN_ORDER = 1000;
-/** How browsers call the end of a connection that gives no code. */
-const CLOSED_WITHOUT_CODE = 1005;
+const CLOSE_NORMAL = 1000;
+/** WebSocket close code for a close frame without a status. */
+const CLOSE_NO_STATUS = 1005;
 
 /**
- * @param write gets what the command writes @param ended gets how it ended, for people
- * @throws Refused with the agent's words if it does not launch it
+ * @param write receives the output @param onExit receives a message that says how the session ended
+ * @throws HttpError if the agent rejects the session
  */
 export async function openSession(
-  { place: { agentId, containers }, isOwn }: Wanted,
-  size: Size,
+  { taskLocation: { agentId, containers }, isAttach }: SessionTarget,
+  size: TerminalSize,
   write: (bytes: Uint8Array) => void,
-  ended: (how: string) => void,
+  onExit: (message: string) => void,
 ): Promise<Session> {
-  const container_id = containerId(isOwn ? containers : [...containers, crypto.randomUUID()]);
-  const { session } = await pass<{ session: string }>(
+  const container_id = toContainerId(isAttach ? containers : [...containers, crypto.randomUUID()]);
+  const { session } = await proxyRequest<{ session: string }>(
     `agents/${agentId}/sessions`,
     "POST",
-    isOwn
+    isAttach
       ? { type: "ATTACH_CONTAINER_OUTPUT", attach_container_output: { container_id } }
       : {
           type: "LAUNCH_NESTED_CONTAINER_SESSION",
-          launch_nested_container_session: shellIn(container_id, size),
+          launch_nested_container_session: shellRequest(container_id, size),
         },
   );
-  const socket = new WebSocket(passedPath(`sessions/${session}`));
+  const socket = new WebSocket(proxyUrl(`sessions/${session}`));
   socket.binaryType = "arraybuffer";
-  const send = (part: object): void => {
-    const message = { type: "ATTACH_CONTAINER_INPUT", attach_container_input: part };
-    if (socket.readyState === WebSocket.OPEN) socket.send(recordOf(message));
+  const send = (input: object): void => {
+    const message = { type: "ATTACH_CONTAINER_INPUT", attach_container_input: input };
+    if (socket.readyState === WebSocket.OPEN) socket.send(encodeRecord(message));
   };
-  const io = (process_io: object): void => send({ type: "PROCESS_IO", process_io });
-  const records = new RecordReader();
-  const resize = (window_size: Size): void =>
-    io({ type: "CONTROL", control: { type: "TTY_INFO", tty_info: { window_size } } });
+  const sendIo = (process_io: object): void => send({ type: "PROCESS_IO", process_io });
+  const records = new RecordDecoder();
+  const resize = (window_size: TerminalSize): void =>
+    sendIo({ type: "CONTROL", control: { type: "TTY_INFO", tty_info: { window_size } } });
   socket.addEventListener("open", () => {
     send({ type: "CONTAINER_ID", container_id });
-    // A change of size makes programs that fill the screen draw it anew.
-    if (isOwn) resize(size);
+    // A resize makes full-screen programs redraw.
+    if (isAttach) resize(size);
   });
   socket.addEventListener("message", ({ data }: MessageEvent<ArrayBuffer>) => {
-    for (const message of records.take(new Uint8Array(data))) {
+    for (const message of records.decode(new Uint8Array(data))) {
       const bytes = (message as ProcessIo).data?.data;
-      if (bytes !== undefined) write(bytesOf(bytes));
+      if (bytes !== undefined) write(fromBase64(bytes));
     }
   });
   socket.addEventListener("close", async ({ code, reason }) => {
-    if (code !== CLOSED_IN_ORDER && code !== CLOSED_WITHOUT_CODE)
-      ended(
-        reason || `The connection was lost${isOwn ? "; the task runs on" : ", and the shell ended with it"}.`,
+    if (code !== CLOSE_NORMAL && code !== CLOSE_NO_STATUS)
+      onExit(
+        reason || `Connection lost. ${isAttach ? "The task is still running" : "The shell was terminated"}.`,
       );
-    else ended(await howItEnded(agentId, container_id, isOwn ? "task" : "shell"));
+    else onExit(await describeExit(agentId, container_id, isAttach ? "task" : "shell"));
   });
-  // What is typed before that would be lost.
+  // Input sent before the socket is open would be lost.
   await new Promise((resolve) => {
     for (const name of ["open", "close"]) socket.addEventListener(name, resolve, { once: true });
   });
   return {
-    type: (text) => io({ type: "DATA", data: { type: "STDIN", data: base64Of(text) } }),
+    sendInput: (text) => sendIo({ type: "DATA", data: { type: "STDIN", data: toBase64(text) } }),
     resize,
-    close: () => socket.close(CLOSED_IN_ORDER),
+    close: () => socket.close(CLOSE_NORMAL),
   };
 }
 
-function shellIn(container_id: object, size: Size): object {
+function shellRequest(container_id: object, size: TerminalSize): object {
   return {
     container_id,
     command: {
@@ -111,17 +108,17 @@ function shellIn(container_id: object, size: Size): object {
   };
 }
 
-async function howItEnded(agentId: string, container_id: object, what: string): Promise<string> {
-  const answer = await call<{ wait_container?: { exit_status?: number } }>(
+async function describeExit(agentId: string, container_id: object, subject: string): Promise<string> {
+  const response = await operatorCall<{ wait_container?: { exit_status?: number } }>(
     `agents/${agentId}`,
     "WAIT_CONTAINER",
     { container_id },
   ).catch(() => null);
-  const status = answer?.wait_container?.exit_status;
-  if (status === undefined) return `The ${what} has ended.`;
-  // As wait(2) has it: the signal in the lower seven bits, else the code in the upper ones.
+  const status = response?.wait_container?.exit_status;
+  if (status === undefined) return `The ${subject} exited.`;
+  // As in wait(2): the low seven bits hold the signal, the high byte holds the exit code.
   const signal = status & 0x7f;
   return signal === 0
-    ? `The ${what} has ended with code ${status >> 8}.`
-    : `The ${what} was ended by signal ${signal}.`;
+    ? `The ${subject} exited with code ${status >> 8}.`
+    : `The ${subject} was killed by signal ${signal}.`;
 }

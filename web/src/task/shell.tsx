@@ -1,35 +1,40 @@
-// A shell inside the task's container, or the task's own terminal, for who may have one.
+// A new shell in the task's container, or the task's own TTY.
 import { useEffect, useRef, useState } from "react";
-import type { Whereabouts } from "./where.ts";
+import type { TaskLocation } from "./task-location.ts";
 
 interface ShellProps {
-  readonly place: Whereabouts;
-  /** The terminal that the task has; else one with a new shell. */
-  readonly isOwn: boolean;
+  readonly taskLocation: TaskLocation;
+  /** True attaches to the task's TTY; false launches a new shell. */
+  readonly isAttach: boolean;
 }
 
-export function Shell({ place, isOwn }: ShellProps) {
-  const [ended, setEnded] = useState<string | null>(null);
-  const [run, setRun] = useState(0);
+export function Shell({ taskLocation, isAttach }: ShellProps) {
+  const [exitMessage, setExitMessage] = useState<string | null>(null);
+  const [sessionCount, setSessionCount] = useState(0);
   return (
     <section className="shell">
-      {isOwn && (
-        <p className="aside">
-          What is typed goes to the task itself, which runs on when this page is closed.
+      {isAttach && (
+        <p className="muted">
+          Input is sent to the task's terminal. The task keeps running when you leave this page.
         </p>
       )}
-      <Screen key={run} place={place} isOwn={isOwn} onEnded={setEnded} />
-      {ended !== null && (
+      <TerminalPane
+        key={sessionCount}
+        taskLocation={taskLocation}
+        isAttach={isAttach}
+        onExit={setExitMessage}
+      />
+      {exitMessage !== null && (
         <p role="status">
-          {ended}{" "}
+          {exitMessage}{" "}
           <button
             type="button"
             onClick={() => {
-              setEnded(null);
-              setRun(run + 1);
+              setExitMessage(null);
+              setSessionCount(sessionCount + 1);
             }}
           >
-            Open again
+            Reconnect
           </button>
         </p>
       )}
@@ -37,30 +42,28 @@ export function Shell({ place, isOwn }: ShellProps) {
   );
 }
 
-interface ScreenProps extends ShellProps {
-  /** Gets how it ended, for people. */
-  readonly onEnded: (how: string) => void;
+interface TerminalPaneProps extends ShellProps {
+  /** Receives a message that says how the session ended. */
+  readonly onExit: (message: string) => void;
 }
 
-/** Each is a shell of its own. */
-function Screen({ place, isOwn, onEnded }: ScreenProps) {
-  const box = useRef<HTMLDivElement>(null);
+/** Opens a new session each time it is mounted. */
+function TerminalPane({ taskLocation, isAttach, onExit }: TerminalPaneProps) {
+  const container = useRef<HTMLDivElement>(null);
   useEffect(() => {
     let close: (() => void) | null = null;
-    let isOver = false;
+    let isUnmounted = false;
     import("./terminal.ts").then(
       ({ openTerminal }) => {
-        if (!isOver && box.current !== null) close = openTerminal(box.current, { place, isOwn }, onEnded);
+        if (!isUnmounted && container.current !== null)
+          close = openTerminal(container.current, { taskLocation, isAttach }, onExit);
       },
-      () =>
-        onEnded(
-          "The terminal could not be loaded: the master may have another version now. Reload the page.",
-        ),
+      () => onExit("Failed to load the terminal. The master may have been upgraded; reload the page."),
     );
     return () => {
-      isOver = true;
+      isUnmounted = true;
       close?.();
     };
-  }, [place, isOwn, onEnded]);
-  return <div ref={box} className="screen" />;
+  }, [taskLocation, isAttach, onExit]);
+  return <div ref={container} className="terminal-pane" />;
 }

@@ -1,13 +1,10 @@
-// What a task uses, as its agent measures it while somebody looks: a line over the last minutes for each.
-import { useEffect, useState } from "react";
-import type { ContainerId } from "../actions/cluster.tsx";
-import { call, reasonOf } from "../actions/pass.ts";
-import { number } from "../format.ts";
-import { repeat } from "./repeat.ts";
-import { size as shown } from "./sizes.ts";
-import type { Whereabouts } from "./where.ts";
+// Charts of a task's CPU and memory usage, sampled from its agent while the page is open.
+import { useQuery } from "@tanstack/react-query";
+import { operatorCall } from "../api/proxy.ts";
+import { formatBytes, formatNumber } from "../format.ts";
+import type { ContainerId, TaskLocation } from "./task-location.ts";
 
-interface Measured {
+interface Sample {
   /** Seconds. */
   readonly timestamp: number;
   readonly cpus_user_time_secs?: number;
@@ -17,101 +14,97 @@ interface Measured {
   readonly mem_limit_bytes?: number;
 }
 
-const LOOK_MS = 2_000;
-/** Five minutes of looks. */
-const LOOKS_MAX = 150;
-/** A line that begins takes the width of one minute. */
-const LOOKS_SHOWN_MIN = 30;
+const SAMPLE_INTERVAL_MS = 2_000;
+/** Five minutes of samples. */
+const SAMPLES_MAX = 150;
+/** The chart spans at least one minute. */
+const CHART_SAMPLES_MIN = 30;
 
-export function Statistics({ place }: { readonly place: Whereabouts }) {
-  const { looks, problem } = useMeasured(place);
-  const newest = looks.at(-1);
-  if (newest === undefined) return <p className="aside">{problem ?? "Measuring …"}</p>;
-  const cpus = looks.slice(1).map((look, at) => cpusUsed(looks[at] ?? look, look));
-  const memory = looks.map(({ mem_rss_bytes = 0 }) => mem_rss_bytes);
+export function Statistics({ taskLocation }: { readonly taskLocation: TaskLocation }) {
+  const { samples, error } = useSamples(taskLocation);
+  const newest = samples.at(-1);
+  if (newest === undefined) return <p className="muted">{error ?? "Collecting metrics…"}</p>;
+  const cpus = samples.slice(1).map((sample, index) => cpusUsed(samples[index] ?? sample, sample));
+  const memory = samples.map(({ mem_rss_bytes = 0 }) => mem_rss_bytes);
   return (
     <div className="statistics">
-      <Line name="CPU" values={cpus} limit={newest.cpus_soft_limit} show={number} />
-      <Line name="Memory" values={memory} limit={newest.mem_limit_bytes} show={shown} />
+      <Chart name="CPU" values={cpus} limit={newest.cpus_soft_limit} format={formatNumber} />
+      <Chart name="Memory" values={memory} limit={newest.mem_limit_bytes} format={formatBytes} />
     </div>
   );
 }
 
-function useMeasured({ agentId, containers }: Whereabouts) {
+function useSamples({ agentId, containers }: TaskLocation) {
   const id = containers.at(-1) ?? "";
-  const [looks, setLooks] = useState<readonly Measured[]>([]);
-  const [problem, setProblem] = useState<string | null>(null);
-  useEffect(() => {
-    setLooks([]);
-    return repeat(async (isOver) => {
-      try {
-        const found = document.hidden ? undefined : await measured(agentId, id);
-        if (found !== undefined && !isOver()) setLooks((before) => [...before, found].slice(-LOOKS_MAX));
-        if (!isOver()) setProblem(null);
-      } catch (error) {
-        if (!isOver()) setProblem(reasonOf(error));
-      }
-      return LOOK_MS;
-    });
-  }, [agentId, id]);
-  return { looks, problem };
+  const { data: samples = [], error } = useQuery({
+    queryKey: ["samples", agentId, id],
+    queryFn: async ({ client, queryKey }): Promise<readonly Sample[]> => {
+      const sample = await fetchSample(agentId, id);
+      const previous = client.getQueryData<readonly Sample[]>(queryKey) ?? [];
+      return sample === undefined ? previous : [...previous, sample].slice(-SAMPLES_MAX);
+    },
+    refetchInterval: SAMPLE_INTERVAL_MS,
+  });
+  return { samples, error: error?.message ?? null };
 }
 
-interface Containers {
+interface GetContainersResponse {
   readonly get_containers: {
     readonly containers?: readonly {
       readonly container_id: ContainerId;
-      readonly resource_statistics?: Measured;
+      readonly resource_statistics?: Sample;
     }[];
   };
 }
 
-async function measured(agentId: string, id: string): Promise<Measured | undefined> {
-  const answer = await call<Containers>(`agents/${agentId}`, "GET_CONTAINERS", { show_nested: true });
-  const all = answer.get_containers.containers ?? [];
-  return all.find(({ container_id }) => container_id.value === id)?.resource_statistics;
+async function fetchSample(agentId: string, id: string): Promise<Sample | undefined> {
+  const response = await operatorCall<GetContainersResponse>(`agents/${agentId}`, "GET_CONTAINERS", {
+    show_nested: true,
+  });
+  const containers = response.get_containers.containers ?? [];
+  return containers.find(({ container_id }) => container_id.value === id)?.resource_statistics;
 }
 
-/** CPUs, such as 0.25, between two looks. */
-function cpusUsed(before: Measured, now: Measured): number {
-  const seconds = now.timestamp - before.timestamp;
-  return seconds <= 0 ? 0 : Math.max(0, cpuSeconds(now) - cpuSeconds(before)) / seconds;
+/** The mean number of CPUs used between two samples, such as 0.25. */
+function cpusUsed(before: Sample, after: Sample): number {
+  const seconds = after.timestamp - before.timestamp;
+  return seconds <= 0 ? 0 : Math.max(0, cpuSeconds(after) - cpuSeconds(before)) / seconds;
 }
 
-function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: Measured): number {
+function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: Sample): number {
   return cpus_user_time_secs + cpus_system_time_secs;
 }
 
-interface LineProps {
+interface ChartProps {
   readonly name: string;
   readonly values: readonly number[];
   readonly limit: number | undefined;
-  readonly show: (value: number) => string;
+  readonly format: (value: number) => string;
 }
 
 const HEIGHT = 40;
 
-/** The newest at the right; its height is the limit, or more where more is used. */
-function Line({ name, values, limit, show }: LineProps) {
+/** The newest value is on the right. The y-axis ends at the limit or the highest value, whichever is greater. */
+function Chart({ name, values, limit, format }: ChartProps) {
   const top = values.reduce((max, value) => Math.max(max, value), limit || Number.MIN_VALUE);
-  const width = Math.max(LOOKS_SHOWN_MIN, values.length) - 1;
+  const width = Math.max(CHART_SAMPLES_MIN, values.length) - 1;
   const points = values.map(
-    (value, at) => `${width + 1 - values.length + at},${HEIGHT - (value / top) * (HEIGHT - 2) - 1}`,
+    (value, index) => `${width + 1 - values.length + index},${HEIGHT - (value / top) * (HEIGHT - 2) - 1}`,
   );
   const newest = values.at(-1);
-  const words =
-    newest === undefined ? "…" : `${show(newest)}${limit === undefined ? "" : ` of ${show(limit)}`}`;
+  const text =
+    newest === undefined ? "…" : `${format(newest)}${limit === undefined ? "" : ` of ${format(limit)}`}`;
   const [first] = points;
   return (
     <figure>
       <figcaption>
-        {name} <strong>{words}</strong>
+        {name} <strong>{text}</strong>
       </figcaption>
       <svg
         viewBox={`0 0 ${width} ${HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`${name}: ${words}`}
+        aria-label={`${name}: ${text}`}
       >
         {first !== undefined && (
           <>

@@ -1,40 +1,44 @@
-// The terminal itself, in a file of its own: only who opens a shell loads it.
+// The xterm.js terminal. It is a separate bundle, loaded only when the user opens a shell.
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
+import { withStyleSheets } from "./adopted-styles.ts";
+import { openSession, type Session, type SessionTarget } from "./session.ts";
 import "@xterm/xterm/css/xterm.css";
-import { withStyleSheets } from "./own-styles.ts";
-import { openSession, type Session, type Wanted } from "./session.ts";
 
-/** @param ended gets how it ended, or why there is none @returns what leaves it, and takes the terminal away */
-export function openTerminal(box: HTMLElement, wanted: Wanted, ended: (how: string) => void): () => void {
-  const look = getComputedStyle(box);
+/** @param onExit receives a message when the session ends or fails to open @returns a function that closes and removes the terminal */
+export function openTerminal(
+  container: HTMLElement,
+  target: SessionTarget,
+  onExit: (message: string) => void,
+): () => void {
+  const style = getComputedStyle(container);
   const terminal = new Terminal({
-    fontFamily: look.fontFamily,
+    fontFamily: style.fontFamily,
     fontSize: 13,
-    theme: { background: look.backgroundColor, foreground: look.color, cursor: look.color },
+    theme: { background: style.backgroundColor, foreground: style.color, cursor: style.color },
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);
-  withStyleSheets(() => terminal.open(box));
+  withStyleSheets(() => terminal.open(container));
   fit.fit();
   const observer = new ResizeObserver(() => fit.fit());
-  observer.observe(box);
+  observer.observe(container);
   let session: Session | null = null;
   let isClosed = false;
   const size = () => ({ rows: terminal.rows, columns: terminal.cols });
-  const tell = (how: string): void => {
+  const finish = (message: string): void => {
     terminal.options.disableStdin = true;
-    if (!isClosed) ended(how);
+    if (!isClosed) onExit(message);
   };
-  terminal.onData((text) => session?.type(text));
+  terminal.onData((text) => session?.sendInput(text));
   terminal.onResize(() => session?.resize(size()));
-  openSession(wanted, size(), (bytes) => terminal.write(bytes), tell).then(
+  openSession(target, size(), (bytes) => terminal.write(bytes), finish).then(
     (opened) => {
       session = opened;
       if (isClosed) opened.close();
       else terminal.focus();
     },
-    (error: Error) => tell(error.message),
+    (error: Error) => finish(error.message),
   );
   return () => {
     isClosed = true;

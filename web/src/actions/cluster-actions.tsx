@@ -1,0 +1,82 @@
+// Operator actions on agents and frameworks.
+import { operatorCall } from "../api/proxy.ts";
+import { formatCount } from "../format.ts";
+import { Action } from "./action.tsx";
+
+interface AgentActionsProps {
+  readonly id: string;
+  readonly host: string;
+  readonly tasks: number;
+  /** Whether the agent is drained, draining or deactivated. Its resources are then not offered. */
+  readonly isDeactivated: boolean;
+}
+
+export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsProps) {
+  const agent_id = { value: id };
+  const drain = async (): Promise<string> => {
+    await operatorCall("leader", "DRAIN_AGENT", { agent_id });
+    return `Draining ${host}. The drain is complete when its last task has exited.`;
+  };
+  const reactivate = async (): Promise<string> => {
+    await operatorCall("leader", "REACTIVATE_AGENT", { agent_id });
+    return `Reactivated ${host}.`;
+  };
+  // Both actions stay mounted, so that one's result dialog stays open when the other's button appears.
+  return (
+    <>
+      <Action
+        title="Reactivate"
+        heading={`Reactivate ${host}?`}
+        permissions={[["reactivate_agents"]]}
+        isAvailable={isDeactivated}
+        run={reactivate}
+      >
+        <p>The agent's free resources will be offered to frameworks again.</p>
+      </Action>
+      <Action
+        title="Drain"
+        heading={`Drain ${host}?`}
+        permissions={[["drain_agents"]]}
+        isDangerous
+        isAvailable={!isDeactivated}
+        run={drain}
+      >
+        <p>
+          {tasks === 0
+            ? "The agent has no tasks."
+            : `This kills ${formatCount(tasks, "task")}. Frameworks can launch replacements on other agents.`}
+        </p>
+        <p>The agent receives no new tasks until it is reactivated.</p>
+      </Action>
+    </>
+  );
+}
+
+interface TearDownFrameworkProps {
+  readonly id: string;
+  readonly name: string;
+  readonly tasks: number;
+  readonly isAvailable: boolean;
+}
+
+export function TearDownFramework({ id, name, tasks, isAvailable }: TearDownFrameworkProps) {
+  const tearDown = async (): Promise<string> => {
+    await operatorCall("leader", "TEARDOWN", { framework_id: { value: id } });
+    return `Tore down ${name}.`;
+  };
+  return (
+    <Action
+      title="Tear down"
+      heading={`Tear down ${name}?`}
+      permissions={[["teardown", "framework", id]]}
+      isDangerous
+      isAvailable={isAvailable}
+      run={tearDown}
+    >
+      <p>
+        {tasks === 0 ? "The framework has no tasks." : `This kills ${formatCount(tasks, "task")}.`} The
+        framework cannot subscribe again with the same ID.
+      </p>
+    </Action>
+  );
+}

@@ -1,0 +1,164 @@
+// Operator actions on services and jobs.
+import { useState } from "react";
+import { HttpError, proxyRequest } from "../api/proxy.ts";
+import { formatCount, formatDateTime, formatNumber } from "../format.ts";
+import { Action } from "./action.tsx";
+
+interface Service {
+  readonly id: string;
+  readonly kind: "app" | "pod";
+  readonly wanted: number;
+  readonly version: string;
+  readonly versions: readonly { readonly version: string; readonly wasHealthy?: true }[];
+  readonly deployments: readonly { readonly id: string }[];
+}
+
+const PERMISSIONS = [["run_tasks"]] as const;
+
+export function ServiceActions({ service }: { readonly service: Service }) {
+  const { id, kind, version, versions, deployments } = service;
+  const name = id.slice(1);
+  const [deployment] = deployments;
+  const older = versions.filter((candidate) => candidate.version < version);
+  const rollbackTarget = older.find(({ wasHealthy }) => wasHealthy) ?? older[0];
+  const restart = async (): Promise<string> => {
+    await proxyRequest(`services/v2/apps${id}/restart`, "POST");
+    return `Started a rolling restart of ${name}.`;
+  };
+  const cancelDeployment = async (): Promise<string> => {
+    await proxyRequest(`services/v2/deployments/${deployment?.id}`, "DELETE");
+    return `Started rolling back ${name}.`;
+  };
+  return (
+    <span className="actions">
+      <Scale service={service} />
+      {kind === "app" && (
+        <Action title="Restart" heading={`Restart ${name}?`} permissions={PERMISSIONS} run={restart}>
+          <p>All instances are replaced in a rolling restart, using the service's upgrade strategy.</p>
+        </Action>
+      )}
+      <Action
+        title="Roll back"
+        heading={`Roll back ${name}?`}
+        permissions={PERMISSIONS}
+        isAvailable={deployment !== undefined}
+        run={cancelDeployment}
+      >
+        <p>This cancels the current deployment and restores the last healthy version.</p>
+      </Action>
+      {rollbackTarget !== undefined && (
+        <RollBackToVersion
+          service={service}
+          version={rollbackTarget.version}
+          title="Roll back"
+          isAvailable={deployment === undefined}
+        />
+      )}
+    </span>
+  );
+}
+
+function Scale({ service: { id, kind, wanted } }: { readonly service: Service }) {
+  const [instances, setInstances] = useState(String(wanted));
+  const name = id.slice(1);
+  const scale = async (): Promise<string> => {
+    const count = Number(instances);
+    if (instances.trim() === "" || !Number.isInteger(count) || count < 0)
+      throw new Error("The number of instances must be a non-negative integer");
+    if (kind === "app") await proxyRequest(`services/v2/apps${id}`, "PUT", { instances: count });
+    else {
+      const pod = await proxyRequest<object>(`services/v2/pods${id}`);
+      await proxyRequest(`services/v2/pods${id}`, "PUT", {
+        ...pod,
+        scaling: { kind: "fixed", instances: count },
+      });
+    }
+    return `Scaling ${name} to ${formatCount(count, "instance")}.`;
+  };
+  return (
+    <Action title="Scale" heading={`Scale ${name}`} permissions={PERMISSIONS} run={scale}>
+      <label className="inline-field">
+        Instances
+        <input
+          type="number"
+          min="0"
+          value={instances}
+          onChange={(event) => setInstances(event.target.value)}
+        />
+      </label>
+      <p>Current desired count: {formatNumber(wanted)}</p>
+    </Action>
+  );
+}
+
+interface RollBackToVersionProps {
+  readonly service: Service;
+  readonly version: string;
+  readonly title: string;
+  readonly isAvailable?: boolean;
+}
+
+export function RollBackToVersion({ service, version, title, isAvailable = true }: RollBackToVersionProps) {
+  const { id, kind } = service;
+  const name = id.slice(1);
+  const rollBack = async (): Promise<string> => {
+    if (kind === "app") await proxyRequest(`services/v2/apps${id}`, "PUT", { version });
+    else {
+      const older = await proxyRequest<object>(`services/v2/pods${id}::versions/${version}`);
+      await proxyRequest(`services/v2/pods${id}`, "PUT", older);
+    }
+    return `Started rolling back ${name} to the version of ${formatDateTime(Date.parse(version))}.`;
+  };
+  return (
+    <Action
+      title={title}
+      heading={`Roll back to the version of ${formatDateTime(Date.parse(version))}?`}
+      permissions={PERMISSIONS}
+      isAvailable={isAvailable}
+      run={rollBack}
+    >
+      <p>A rolling update replaces the running instances with this version.</p>
+    </Action>
+  );
+}
+
+/** A run that has already finished must not prevent stopping the others. */
+function ignoreNotFound(error: unknown): void {
+  if (!(error instanceof HttpError) || error.status !== 404) throw error;
+}
+
+interface JobActionsProps {
+  readonly id: string;
+  /** The IDs of the active runs. */
+  readonly activeRuns: readonly string[];
+}
+
+export function JobActions({ id, activeRuns }: JobActionsProps) {
+  const path = `services/v1/jobs/${encodeURIComponent(id)}/runs`;
+  const runNow = async (): Promise<string> => {
+    await proxyRequest(path, "POST", {});
+    return `Created a run of ${id}. It starts as soon as resources are available.`;
+  };
+  const stop = async (): Promise<string> => {
+    for (const run of activeRuns)
+      await proxyRequest(`${path}/${run}/actions/stop`, "POST", {}).catch(ignoreNotFound);
+    return `Stopping ${id}.`;
+  };
+  return (
+    <span className="actions">
+      <Action title="Run now" heading={`Run ${id} now?`} permissions={PERMISSIONS} run={runNow}>
+        <p>This starts one run, in addition to any scheduled runs.</p>
+      </Action>
+      <Action
+        title="Stop"
+        heading={`Stop ${id}?`}
+        permissions={PERMISSIONS}
+        isDangerous
+        isAvailable={activeRuns.length > 0}
+        run={stop}
+      >
+        <p>This stops {formatCount(activeRuns.length, "active run")}. The job's schedules stay enabled.</p>
+      </Action>
+    </span>
+  );
+}

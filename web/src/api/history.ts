@@ -1,0 +1,142 @@
+// Queries to the master's history API. A live query is refetched when the part of the cluster state that it depends on changes.
+import { keepPreviousData, type QueryFunctionContext, useIsFetching, useQuery } from "@tanstack/react-query";
+import { useUiLocation } from "../navigation.ts";
+import { latestIndex } from "./live-updates.ts";
+import { HttpError } from "./proxy.ts";
+import { queryClient } from "./query-client.ts";
+import { RefetchLimiter, sleep } from "./refetch-limiter.ts";
+
+interface ViewResult<View> {
+  readonly data: View | null;
+  /** Why `data` is missing or out of date. */
+  readonly error: string | null;
+}
+
+type Params = Readonly<Record<string, string>>;
+type HistoryKey = readonly ["history", "live" | "fixed", path: string, params: Params];
+
+const RETRY_MS = 1_000;
+/** Without a timeout, a request to a host that lost power would hang for as long as the browser keeps the connection. */
+const TIMEOUT_MS = 60_000;
+/** Skips the points in time that the slider only passes while it is dragged. */
+const DEBOUNCE_MS = 60;
+
+/** Queries a view at the point in time in the URL, or live if the URL has none. */
+export function useView<View>(path: string, params: Params = {}): ViewResult<View> {
+  const { at } = useUiLocation();
+  return useHistoryQuery(path, { ...params, at }, at === "");
+}
+
+/** When the parameters change, the previous result stays until the new one has arrived. */
+export function useHistoryQuery<View>(path: string, params: Params, isLive: boolean): ViewResult<View> {
+  const queryKey: HistoryKey = ["history", isLive ? "live" : "fixed", path, params];
+  const { data: result, failureReason } = useQuery({
+    queryKey,
+    queryFn: loadView<View>,
+    placeholderData: keepPreviousData,
+    staleTime: Number.POSITIVE_INFINITY,
+    retry: true,
+    retryDelay: RETRY_MS,
+  });
+  const data = result?.data ?? null;
+  if (failureReason === null) return { data, error: result?.error ?? null };
+  return {
+    data,
+    error: failureReason instanceof HttpError ? failureReason.message : "Cannot connect to the master",
+  };
+}
+
+/** Whether the page still shows the result of an earlier query. In a large cluster, another point in time takes seconds to load. */
+export function useIsOutdated(): boolean {
+  const count = useIsFetching({
+    queryKey: ["history"],
+    predicate: ({ state, observers }) =>
+      state.fetchFailureCount === 0 &&
+      observers.some((observer) => observer.getCurrentResult().isPlaceholderData),
+  });
+  return count > 0;
+}
+
+/** @param minIndex a cached response that includes this log index is acceptable; 0 requires the latest state */
+export async function fetchView<View>(
+  path: string,
+  params: Params,
+  signal: AbortSignal | null = null,
+  minIndex = 0,
+): Promise<View> {
+  const search = new URLSearchParams(Object.entries(params).filter(([, value]) => value !== ""));
+  const response = await fetch(`/tepui/v1/history/${path}?${search}`, {
+    headers: { Accept: "application/json", ...(minIndex > 0 ? { "Tepui-As-Of": String(minIndex) } : {}) },
+    signal,
+  });
+  if (!response.ok) throw new HttpError(response.status, await response.text());
+  return (await response.json()) as View;
+}
+
+/** Throws only errors that are worth a retry: network errors and 503. Any other error response is a result. */
+async function loadView<View>({
+  queryKey,
+  signal,
+}: QueryFunctionContext<HistoryKey>): Promise<ViewResult<View>> {
+  const [, mode, path, params] = queryKey;
+  if (mode === "fixed") await sleep(DEBOUNCE_MS);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const minIndex = mode === "live" ? latestIndex() : 0;
+  try {
+    return {
+      data: await limiterFor(queryKey).track(() => fetchView<View>(path, params, deadline, minIndex)),
+      error: null,
+    };
+  } catch (error) {
+    if (!(error instanceof HttpError) || error.status === 503) throw error;
+    const previous = queryClient.getQueryData<ViewResult<View>>(queryKey)?.data ?? null;
+    return { data: error.status === 404 ? null : previous, error: error.message };
+  }
+}
+
+/** Keyed by the key object of the cached query, so that a limiter is collected with its query. */
+const limiters = new WeakMap<object, RefetchLimiter>();
+
+function limiterFor(queryKey: object): RefetchLimiter {
+  const limiter = limiters.get(queryKey) ?? new RefetchLimiter();
+  limiters.set(queryKey, limiter);
+  return limiter;
+}
+
+/** The parts of the cluster state that each view depends on. A view that is not listed depends on all of them. */
+const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
+  overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
+  waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
+  agents: ["agents", "tasks", "maintenance"],
+  frameworks: ["frameworks", "tasks", "offers"],
+  tasks: ["tasks", "frameworks", "agents"],
+  roles: ["roles", "frameworks", "tasks", "offers"],
+  offers: ["offers"],
+  diagnoses: ["stores", "agents", "frameworks", "tasks", "roles", "maintenance"],
+  services: ["agents", "roles", "stores"],
+  jobs: ["stores"],
+  maintenance: ["maintenance", "agents", "tasks"],
+  marks: ["marks"],
+};
+const ALL_BUT_OFFERS = ["cluster", "agents", "frameworks", "tasks", "roles", "maintenance", "stores"];
+
+function isAffected([, , path, { offers }]: HistoryKey, changed: readonly string[] | null): boolean {
+  const [view = ""] = path.split("/");
+  const dependencies = view === "events" && offers === "false" ? ALL_BUT_OFFERS : DEPENDENCIES[view];
+  return (
+    changed === null || dependencies === undefined || changed.some((part) => dependencies.includes(part))
+  );
+}
+
+/** @param changed parts of the cluster state; null for all */
+export function refetchLiveViews(changed: readonly string[] | null): void {
+  for (const { queryKey, promise } of queryClient
+    .getQueryCache()
+    .findAll({ queryKey: ["history", "live"] })) {
+    if (!isAffected(queryKey as HistoryKey, changed)) continue;
+    // A request in flight may predate the change. It is not canceled, or a busy cluster would never deliver a response.
+    void limiterFor(queryKey).schedule(promise, () => {
+      void queryClient.refetchQueries({ queryKey, exact: true, type: "active" });
+    });
+  }
+}

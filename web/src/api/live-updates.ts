@@ -1,0 +1,107 @@
+// Subscribes to the master's stream of change notifications (server-sent events). The stream reconnects with backoff, so a leader
+// change or a master restart needs no page reload.
+import { useSyncExternalStore } from "react";
+
+interface LiveStatus {
+  readonly isConnected: boolean;
+  /** The leader that this master follows; null while there is none. */
+  readonly leader: string | null;
+  /** Time of the latest log entry in milliseconds since the epoch; 0 before the first notification. */
+  readonly time: number;
+}
+
+interface ChangeNotification {
+  readonly leader: string | null;
+  readonly index?: number;
+  readonly time?: number;
+  readonly touched?: readonly string[];
+}
+
+/** @param changed parts of the cluster state; null for all, after a reconnect */
+type ChangeListener = (changed: readonly string[] | null) => void;
+
+/** The master sends a heartbeat at least every five seconds. */
+const HEARTBEAT_TIMEOUT_MS = 12_000;
+const BACKOFF_MIN_MS = 500;
+const BACKOFF_MAX_MS = 4_000;
+
+const statusListeners = new Set<() => void>();
+let onChange: ChangeListener = () => undefined;
+let status: LiveStatus = { isConnected: true, leader: "", time: 0 };
+let lastIndex = 0;
+let source: EventSource | null = null;
+/** The heartbeat timeout while the stream is open, the reconnect delay while it is closed. */
+let timer: number | undefined;
+let backoffMs = BACKOFF_MIN_MS;
+
+export function startLiveUpdates(listener: ChangeListener): void {
+  onChange = listener;
+  // Browsers allow few connections per server, so a hidden tab gives up its own.
+  const followVisibility = (): void => (document.hidden ? disconnect() : connect());
+  document.addEventListener("visibilitychange", followVisibility);
+  followVisibility();
+}
+
+/** The latest log index that the stream has reported; 0 if unknown. */
+export function latestIndex(): number {
+  return lastIndex;
+}
+
+export function useLiveStatus(): LiveStatus {
+  return useSyncExternalStore(subscribe, () => status);
+}
+
+function subscribe(listener: () => void): () => void {
+  statusListeners.add(listener);
+  return () => statusListeners.delete(listener);
+}
+
+function updateStatus(update: Partial<LiveStatus>): void {
+  status = { ...status, ...update };
+  for (const listener of statusListeners) listener();
+}
+
+function connect(): void {
+  disconnect();
+  source = new EventSource("/tepui/v1/history/live");
+  source.onopen = () => {
+    // The stream does not replay the changes that happened while it was closed.
+    lastIndex = 0;
+    backoffMs = BACKOFF_MIN_MS;
+    updateStatus({ isConnected: true });
+    onChange(null);
+  };
+  source.onmessage = ({ data }: MessageEvent<string>) => {
+    const {
+      leader,
+      index = lastIndex,
+      time = status.time,
+      touched = [],
+    } = JSON.parse(data) as ChangeNotification;
+    lastIndex = index;
+    resetHeartbeatTimeout();
+    if (leader !== status.leader || time !== status.time || !status.isConnected)
+      updateStatus({ isConnected: true, leader, time });
+    if (touched.length > 0) onChange(touched);
+  };
+  source.onerror = reconnectLater;
+  resetHeartbeatTimeout();
+}
+
+function resetHeartbeatTimeout(): void {
+  window.clearTimeout(timer);
+  timer = window.setTimeout(reconnectLater, HEARTBEAT_TIMEOUT_MS);
+}
+
+function disconnect(): void {
+  window.clearTimeout(timer);
+  source?.close();
+  source = null;
+}
+
+function reconnectLater(): void {
+  disconnect();
+  updateStatus({ isConnected: false });
+  timer = window.setTimeout(connect, backoffMs);
+  backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
+}

@@ -1,0 +1,55 @@
+// Requests that the master serving the web UI proxies to the leader, an agent or the services framework.
+
+/** An error response. The message is the server's. */
+export class HttpError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message || `Request failed with status ${status}`);
+    this.status = status;
+  }
+}
+
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+export function proxyUrl(path: string): string {
+  return `/tepui/v1/pass/${path}`;
+}
+
+/** @param path such as `leader/tasks` or `services/v2/apps` @throws HttpError, or Error if the master is unreachable */
+export async function proxyRequest<Body>(
+  path: string,
+  method: "GET" | "POST" | "PUT" | "DELETE" = "GET",
+  body?: object,
+): Promise<Body> {
+  const headers = {
+    Accept: "application/json",
+    ...(body === undefined ? {} : { "Content-Type": "application/json" }),
+  };
+  const response = await fetch(proxyUrl(path), {
+    method,
+    headers,
+    body: body === undefined ? null : JSON.stringify(body),
+  });
+  const text = await response.text();
+  if (!response.ok) throw new HttpError(response.status, parseErrorBody(text));
+  return (text === "" ? undefined : JSON.parse(text)) as Body;
+}
+
+/** Agents and masters send errors as plain text, the services framework as JSON. */
+function parseErrorBody(text: string): string {
+  try {
+    const { message } = JSON.parse(text) as { readonly message?: unknown };
+    return typeof message === "string" ? message : text;
+  } catch {
+    return text;
+  }
+}
+
+/** Calls the Mesos v1 operator API. @param target `leader` or `agents/ID` */
+export function operatorCall<Body>(target: string, type: string, fields?: object): Promise<Body> {
+  const payload = fields === undefined ? {} : { [type.toLowerCase()]: fields };
+  return proxyRequest<Body>(`${target}/api/v1`, "POST", { type, ...payload });
+}

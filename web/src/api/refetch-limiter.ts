@@ -1,0 +1,39 @@
+// Limits how often one live query is refetched, so that open browser tabs cannot overload the master.
+
+/** At most this many requests start within `WINDOW_MS`. */
+const BURST_MAX = 3;
+const WINDOW_MS = 3_000;
+/** The largest fraction of the time that the master may spend on one query. */
+const DUTY_CYCLE_MAX = 0.2;
+
+export class RefetchLimiter {
+  #startTimes: readonly number[] = [];
+  #idleUntil = 0;
+  #isScheduled = false;
+
+  /** Runs a request and records when it started and how long it took. */
+  async track<Result>(request: () => Promise<Result>): Promise<Result> {
+    const start = performance.now();
+    this.#startTimes = [...this.#startTimes, start].slice(-BURST_MAX);
+    try {
+      return await request();
+    } finally {
+      this.#idleUntil = start + (performance.now() - start) / DUTY_CYCLE_MAX;
+    }
+  }
+
+  /** Calls `refetch` once `inFlight` has settled and the limits allow it. Calls made in the meantime are coalesced. */
+  async schedule(inFlight: Promise<unknown> | undefined, refetch: () => void): Promise<void> {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    await inFlight?.catch(() => undefined);
+    const windowEnd = (this.#startTimes.at(-BURST_MAX) ?? -WINDOW_MS) + WINDOW_MS;
+    await sleep(Math.max(windowEnd, this.#idleUntil) - performance.now());
+    this.#isScheduled = false;
+    refetch();
+  }
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => window.setTimeout(resolve, ms));
+}

@@ -1,0 +1,32 @@
+// Icons, each drawn as a single SVG path.
+const PATHS = {
+  overview: "M2.5 2.5h4.5v4.5h-4.5zM9 2.5h4.5v4.5H9zM2.5 9h4.5v4.5h-4.5zM9 9h4.5v4.5H9z",
+  pending: "M8 2.2a5.8 5.8 0 1 0 0 11.6A5.8 5.8 0 0 0 8 2.2zM8 4.8V8l2.2 1.6",
+  services: "M2.5 3h11v3.6h-11zM2.5 9.4h11V13h-11zM5 4.8h.01M5 11.2h.01",
+  jobs: "M4.5 2.8v10.4l8-5.2z",
+  tasks: "M2.5 4l1.2 1.2L6 2.9M2.5 8.4l1.2 1.2L6 7.3M2.5 12.8 3.7 14 6 11.7M8 4.2h5.5M8 8.6h5.5M8 13h5.5",
+  frameworks: "M8 2 13.5 5v6L8 14l-5.5-3V5zM8 8v6M8 8 2.5 5M8 8l5.5-3",
+  agents: "M2.5 3h11v7.5h-11zM5.5 13.5h5M8 10.5v3",
+  maintenance:
+    "M10.5 2.5a3.5 3.5 0 0 0-3.3 4.7L2.5 12l1.6 1.6 4.7-4.7a3.5 3.5 0 0 0 4.5-4.4L11.2 6.6 9.5 4.9l2.1-2.1",
+  roles: "M8 2.2v5.8l4.9 3.1M8 2.2a5.8 5.8 0 1 0 0 11.6A5.8 5.8 0 0 0 8 2.2z",
+  offers: "M2.5 8.5 8.5 2.5h5v5l-6 6zM11 5h.01",
+  events: "M3 3.5h10M3 8h10M3 12.5h6",
+  search: "M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9zM10.3 10.3l3.2 3.2",
+  menu: "M2.5 4.5h11M2.5 8h11M2.5 11.5h11",
+  copy: "M5.5 5.5h8v8h-8zM10.5 5.5v-3h-8v8h3",
+  play: "M4.5 3l8 5-8 5z",
+  pause: "M5.5 3v10M10.5 3v10",
+  back: "M4.5 3v10M12 3 6.5 8l5.5 5z",
+  forward: "M11.5 3v10M4 3l5.5 5L4 13z",
+} as const;
+
+export type IconName = keyof typeof PATHS;
+
+export function Icon({ name }: { readonly name: IconName }) {
+  return (
+    <svg className="icon" viewBox="0 0 16 16" aria-hidden="true">
+      <path d={PATHS[name]} />
+    </svg>
+  );
+}

@@ -1,0 +1,28 @@
+// Contains a rendering error to the page, so that the navigation and the time slider keep working.
+import { Component, type ReactNode } from "react";
+import { errorMessage } from "../api/proxy.ts";
+
+interface ErrorBoundaryState {
+  readonly message: string | null;
+}
+
+export class ErrorBoundary extends Component<{ readonly children: ReactNode }, ErrorBoundaryState> {
+  override state: ErrorBoundaryState = { message: null };
+
+  static getDerivedStateFromError(error: unknown): ErrorBoundaryState {
+    return { message: errorMessage(error) };
+  }
+
+  override render(): ReactNode {
+    const { message } = this.state;
+    if (message === null) return this.props.children;
+    return (
+      <p className="error" role="alert">
+        Failed to render this page ({message}).{" "}
+        <button type="button" onClick={() => this.setState({ message: null })}>
+          Retry
+        </button>
+      </p>
+    );
+  }
+}

@@ -1,0 +1,48 @@
+// The list of workloads that are waiting for resources, each with its request and the reason.
+
+import { Link } from "../components/link.tsx";
+import { formatResources } from "../format.ts";
+import { describeFit, type ResourceFit } from "./resource-fit.ts";
+
+export interface PendingView {
+  readonly total: number;
+  readonly rows: readonly PendingRow[];
+}
+
+interface PendingRow {
+  readonly kind: "framework" | "service" | "job";
+  readonly id: string;
+  readonly name: string;
+  readonly frameworkId: string;
+  readonly needs: Readonly<Record<string, number>>;
+  readonly room: ResourceFit;
+  /** The diagnosis of a service or a job. */
+  readonly causes: readonly string[];
+}
+
+export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) {
+  return (
+    <ul className="plain pending">
+      {rows.map((row) => {
+        const { kind, id, name, frameworkId, needs, room } = row;
+        const isFramework = kind === "framework";
+        const hasRequest = Object.keys(needs).length > 0;
+        const page = isFramework
+          ? `why/${encodeURIComponent(frameworkId)}`
+          : `${kind}s/${encodeURIComponent(id)}`;
+        return (
+          <li key={`${kind} ${id}`}>
+            <div>
+              <strong>{name.replace(/^\//, "")}</strong>{" "}
+              <span className="muted">{formatResources(needs) || kind}</span>
+              <p>{isFramework ? describeFit(room, hasRequest) : row.causes.join("; ")}</p>
+            </div>
+            <Link page={page} className="button">
+              Explain<span className="visually-hidden"> {name}</span>
+            </Link>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

@@ -1,0 +1,45 @@
+// Maps URLs to pages.
+import { Route, Switch } from "wouter";
+import { AgentPage } from "./pages/agent.tsx";
+import { EventsPage } from "./pages/events.tsx";
+import { ExplainPage } from "./pages/explain.tsx";
+import { FrameworkPage } from "./pages/framework.tsx";
+import { JobPage, JobsPage } from "./pages/jobs.tsx";
+import { AgentsPage, FrameworksPage, OffersPage, TasksPage } from "./pages/lists.tsx";
+import { MaintenancePage } from "./pages/maintenance.tsx";
+import { OverviewPage } from "./pages/overview.tsx";
+import { RolesPage } from "./pages/roles.tsx";
+import { ServicePage, ServicesPage } from "./pages/services.tsx";
+import { TaskPage } from "./task/page.tsx";
+
+const decode = decodeURIComponent;
+
+export function Routes() {
+  return (
+    <Switch>
+      <Route path="/ui" component={OverviewPage} />
+      <Route path="/ui/services" component={ServicesPage} />
+      <Route path="/ui/services/:id">{({ id }) => <ServicePage id={decode(id)} />}</Route>
+      <Route path="/ui/jobs" component={JobsPage} />
+      <Route path="/ui/jobs/:id">{({ id }) => <JobPage id={decode(id)} />}</Route>
+      <Route path="/ui/tasks" component={TasksPage} />
+      <Route path="/ui/tasks/:frameworkId/:id">
+        {({ frameworkId, id }) => <TaskPage frameworkId={decode(frameworkId)} id={decode(id)} />}
+      </Route>
+      <Route path="/ui/frameworks" component={FrameworksPage} />
+      <Route path="/ui/frameworks/:id">{({ id }) => <FrameworkPage id={decode(id)} />}</Route>
+      <Route path="/ui/agents" component={AgentsPage} />
+      <Route path="/ui/agents/:id">{({ id }) => <AgentPage id={decode(id)} />}</Route>
+      <Route path="/ui/maintenance" component={MaintenancePage} />
+      <Route path="/ui/roles" component={RolesPage} />
+      <Route path="/ui/offers" component={OffersPage} />
+      <Route path="/ui/events" component={EventsPage} />
+      <Route path="/ui/why/:subject?">
+        {({ subject = "" }) => <ExplainPage subject={decode(subject)} />}
+      </Route>
+      <Route>
+        <p className="empty">Page not found.</p>
+      </Route>
+    </Switch>
+  );
+}

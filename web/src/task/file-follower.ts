@@ -1,0 +1,159 @@
+// Loads a window of a file on an agent. It follows the end like `tail -f`, or pages backward and forward as the user scrolls.
+
+import { errorMessage, HttpError } from "../api/proxy.ts";
+import {
+  append,
+  emptyWindow,
+  type FileWindow,
+  firstLineStart,
+  parseChunk,
+  prepend,
+  trimAround,
+} from "./file-window.ts";
+import { findLastLine, type LinePosition } from "./line-search.ts";
+import { type FileChunk, readFile } from "./sandbox-api.ts";
+
+export interface FileSnapshot {
+  /** Null until the first read has succeeded. */
+  readonly window: FileWindow | null;
+  /** Whether the window reaches the end of the file. */
+  readonly isEnd: boolean;
+  readonly error: string | null;
+}
+
+/** The read size when scrolling. */
+const CHUNK_BYTES = 64 * 1024;
+/** The read size when following or searching. Agents return no more per call. */
+const READ_BYTES_MAX = 1024 * 1024;
+/** Poll intervals while the task runs and after it has exited. */
+const LIVE_POLL_MS = 700;
+const EXITED_POLL_MS = 5_000;
+
+export class FileFollower {
+  /** Whether new data is loaded as it is written. */
+  isFollowing = true;
+  readonly #agentId: string;
+  readonly #path: string;
+  readonly #isLive: boolean;
+  readonly #listeners: Set<() => void> = new Set();
+  /** Set after a 401 or 403, which polling would not fix. */
+  #isDenied = false;
+  #snapshot: FileSnapshot = { window: null, isEnd: true, error: null };
+  #timer: number | undefined;
+  /** Reads run one at a time, because each continues from the window that the previous one left. */
+  #queue: Promise<void> = Promise.resolve();
+
+  constructor(agentId: string, path: string, isLive: boolean) {
+    this.#agentId = agentId;
+    this.#path = path;
+    this.#isLive = isLive;
+  }
+
+  readonly getSnapshot = (): FileSnapshot => this.#snapshot;
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    if (this.#listeners.size === 1) this.#schedulePoll(0);
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size === 0) window.clearTimeout(this.#timer);
+    };
+  };
+
+  /** Loads the data before the window. */
+  loadPrevious(): Promise<void> {
+    return this.#enqueue(async () => {
+      const { window } = this.#snapshot;
+      if (window === null || window.start === 0) return;
+      const from = Math.max(0, window.start - CHUNK_BYTES);
+      const { size, bytes } = await this.#read(from, window.start - from);
+      if (bytes.length > 0) this.#setWindow(prepend(window, bytes, from), size);
+    });
+  }
+
+  /** Loads the data after the window. */
+  loadNext(bytesMax = CHUNK_BYTES): Promise<void> {
+    return this.#enqueue(async () => {
+      const { window } = this.#snapshot;
+      if (window === null) return await this.#readEnd();
+      const { size, bytes } = await this.#read(window.end, bytesMax);
+      // The file was truncated, or grows faster than it can be read.
+      if (size < window.end || (this.isFollowing && size > window.end + bytes.length)) await this.#readEnd();
+      else this.#setWindow(append(window, bytes), size);
+    });
+  }
+
+  loadEnd(): Promise<void> {
+    return this.#enqueue(() => this.#readEnd());
+  }
+
+  /**
+   * Searches backward through the whole file and moves the window to the match.
+   * @param isActive checked between reads; false cancels the search @returns null if there is no match
+   */
+  async find(
+    term: string,
+    above: LinePosition | null,
+    isActive: () => boolean,
+  ): Promise<LinePosition | null> {
+    let match: LinePosition | null = null;
+    await this.#enqueue(async () => {
+      const { window } = this.#snapshot;
+      if (window === null) return;
+      match = findLastLine(window, term, above);
+      for (let end = window.start; match === null && end > 0 && isActive(); ) {
+        const from = Math.max(0, end - READ_BYTES_MAX);
+        const { size, bytes } = await this.#read(from, end - from);
+        const start = from + firstLineStart(bytes, from);
+        const chunk = parseChunk(bytes.subarray(start - from), start);
+        match = findLastLine(chunk, term, null);
+        if (match !== null && isActive()) this.#setWindow(trimAround(chunk, match.offset), size);
+        end = start;
+      }
+    });
+    return match;
+  }
+
+  #schedulePoll(delayMs: number): void {
+    const poll = async (): Promise<void> => {
+      if (!document.hidden && this.isFollowing) await this.loadNext(READ_BYTES_MAX);
+      if (this.#listeners.size > 0 && !this.#isDenied)
+        this.#schedulePoll(this.#isLive ? LIVE_POLL_MS : EXITED_POLL_MS);
+    };
+    window.clearTimeout(this.#timer);
+    this.#timer = window.setTimeout(() => void poll(), delayMs);
+  }
+
+  async #readEnd(): Promise<void> {
+    const { size } = await this.#read(0, 0);
+    const from = Math.max(0, size - CHUNK_BYTES);
+    const { bytes } = await this.#read(from, size - from);
+    const start = firstLineStart(bytes, from);
+    this.#setWindow(append(emptyWindow(from + start), bytes.subarray(start)), size);
+  }
+
+  #read(offset: number, length: number): Promise<FileChunk> {
+    return readFile(this.#agentId, this.#path, offset, length);
+  }
+
+  #enqueue(read: () => Promise<void>): Promise<void> {
+    this.#queue = this.#queue.then(read).catch((error: unknown) => {
+      const status = error instanceof HttpError ? error.status : null;
+      const isMissing = status === 404;
+      this.#isDenied = status === 401 || status === 403;
+      this.#publish({ ...this.#snapshot, error: isMissing ? "File not found." : errorMessage(error) });
+    });
+    return this.#queue;
+  }
+
+  #setWindow(window: FileWindow, size: number): void {
+    this.#publish({ window, isEnd: window.end >= size, error: null });
+  }
+
+  #publish(snapshot: FileSnapshot): void {
+    const { window, isEnd, error } = this.#snapshot;
+    if (snapshot.window === window && snapshot.isEnd === isEnd && snapshot.error === error) return;
+    this.#snapshot = snapshot;
+    for (const listener of this.#listeners) listener();
+  }
+}
