@@ -33,13 +33,21 @@ export async function cliReference(): Promise<string> {
   return `${blocks.filter((block) => block !== "").join("\n\n")}\n`;
 }
 
+/** Only the most common variant of a flag is shared, so that a reference to the flag is unambiguous. */
 function sharedOptionRows(program: Command): ReadonlySet<string> {
-  const rows = (command: Command): string[] => [
-    ...visibleOptions(command).map(optionRow),
-    ...command.commands.flatMap(rows),
+  const options = (command: Command): Option[] => [
+    ...visibleOptions(command),
+    ...command.commands.flatMap(options),
   ];
-  const all = rows(program);
-  return new Set(all.filter((text) => all.filter((other) => other === text).length >= SHARED_MIN));
+  const all = options(program);
+  const shared = new Set<string>();
+  for (const flag of new Set(all.map(({ long }) => long))) {
+    const rows = all.filter(({ long }) => long === flag).map(optionRow);
+    const count = (text: string) => rows.filter((other) => other === text).length;
+    const [commonest = ""] = rows.toSorted((a, b) => count(b) - count(a));
+    if (count(commonest) >= SHARED_MIN) shared.add(commonest);
+  }
+  return shared;
 }
 
 function commandSection(command: Command, shared: ReadonlySet<string>, heading: string): string[] {

@@ -1,4 +1,4 @@
-// Settings of masters and agents that say who may call them, and what callers may do.
+// Authentication and authorization settings of masters and agents.
 import { InvalidArgumentError } from "commander";
 import { CALLER_ROLES } from "../access/callers.ts";
 import { type RoleRule, readRoleRule } from "../access/people.ts";
@@ -14,41 +14,41 @@ const sharedSettings: readonly Setting[] = [
   {
     flags: "--jwt-secret-key <file>",
     description:
-      "key by which JSON Web Tokens are checked: a secret (HS256), or a public key as PEM; their sub is the principal",
+      "key for verifying JSON Web Tokens: an HS256 secret or a public key in PEM format; the sub claim is the principal",
   },
   {
     flags: "--acls <file|json>",
-    description: "what each principal may do, as Mesos has it; the file is read again when it changes",
+    description: "access control lists in Mesos' format; the file is reloaded when it changes",
     isJson: true,
   },
   asks("readonly", "reads"),
-  asks("readwrite", "changes, and all calls to /api/v1"),
+  asks("readwrite", "write endpoints and all calls to /api/v1"),
 ];
 
 export const masterAccessSettings: readonly Setting[] = [
   {
     flags: "--credentials <file>",
     description:
-      "principals and their secrets, a pair a line or as JSON, each with a role if wanted (admin, operator, viewer, " +
-      "framework, agent); with it everybody has to say who they are. Read again when it changes",
+      "file of principals and passwords, one pair per line or as JSON, each with an optional role (admin, operator, viewer, " +
+      "framework, agent); enables authentication and is reloaded when it changes",
   },
   ...sharedSettings,
   {
     flags: "--oidc-issuer <url>",
-    description: "the OpenID Connect provider where people sign in (tepui login --sso)",
+    description: "OpenID Connect provider for single sign-on (tepui login --sso)",
     parse: readIssuer,
   },
-  { flags: "--oidc-client-id <id>", description: "what that provider calls this cluster" },
+  { flags: "--oidc-client-id <id>", description: "client ID of this cluster at the OpenID Connect provider" },
   {
     flags: "--oidc-principal <claim>",
-    description: "which of its claims is the principal's name",
+    description: "ID token claim to use as the principal",
     default: "email",
   },
   {
     flags: "--oidc-roles <claim:value=role,...>",
     description:
-      `what people may do, by the first that fits: groups:admins=admin,*=operator. Roles: ${CALLER_ROLES.join(", ")}; ` +
-      "whom none fits is a viewer",
+      `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${CALLER_ROLES.join(", ")}. ` +
+      "The first match wins; users without a match are viewers",
     separator: ",",
     parse: (text) => checked(text, roleRuleOf),
   },
@@ -56,12 +56,12 @@ export const masterAccessSettings: readonly Setting[] = [
   {
     flags: "--rate-limits <file|json>",
     description:
-      "how many calls a second each principal may make, as Mesos has it; further ones wait, and those above the capacity get " +
-      "429. The file is read again when it changes",
+      "calls per second for each principal, in Mesos' format; excess calls are queued up to the capacity, then rejected with " +
+      "429. The file is reloaded when it changes",
   },
   {
     flags: "--authenticate-agents [true|false]",
-    description: "agents have to say who they are (their --credential)",
+    description: "require agents to authenticate (see the agent's --credential)",
     defaultText: "true with --credentials or --jwt-secret-key",
     choices: YES_OR_NO,
   },
@@ -71,29 +71,29 @@ export const agentAccessSettings: readonly Setting[] = [
   {
     flags: "--credential <file>",
     description:
-      "as whom the agent comes to the masters: a principal and its secret, or a token; with it everybody has to say to the " +
-      "agent who they are, and it asks the masters whether that is right",
+      "principal and password, or token, for authenticating to the masters; also enables authentication on the agent, " +
+      "which verifies its clients' credentials with the masters",
   },
   {
     flags: "--join <invitation>",
     description:
-      "join the cluster that the invitation is for (tepui agents invite): the masters sign a certificate for this agent, " +
-      "which it keeps in the work folder and renews",
+      "join a cluster with an invitation from tepui agents invite; the masters issue a certificate, " +
+      "which the agent stores in its work directory and renews",
   },
   {
     flags: "--http-credentials <file>",
     description:
-      "further principals that this agent knows by itself, in the form of the masters' --credentials",
+      "additional principals that the agent authenticates locally, in the format of the master's --credentials",
   },
   ...sharedSettings,
-  asks("executors", "executors, which get a token for their own container"),
+  asks("executors", "executors, each of which gets a token for its own container"),
 ];
 
 function asks(whom: string, what: string): Setting {
   return {
     flags: `--authenticate-http-${whom} [true|false]`,
-    description: `who calls has to say who it is: ${what}`,
-    defaultText: "true where callers are known by any of these settings",
+    description: `require authentication for ${what}`,
+    defaultText: "true if an authentication method is configured",
     choices: YES_OR_NO,
   };
 }
@@ -143,7 +143,7 @@ export function masterAccessOf(flags: MasterAccessFlags): MasterAccessConfig {
   };
 }
 
-/** @throws Error for half a provider */
+/** @throws Error if only one of the issuer and the client ID is set */
 function signInOf({
   oidcIssuer,
   oidcClientId,
@@ -152,7 +152,7 @@ function signInOf({
 }: MasterAccessFlags): SignInSettings | null {
   if (oidcIssuer === undefined && oidcClientId === undefined) return null;
   if (oidcIssuer === undefined || oidcClientId === undefined)
-    throw new Error("--oidc-issuer and --oidc-client-id go together");
+    throw new Error("--oidc-issuer and --oidc-client-id must be set together");
   const roles = oidcRoles.map(roleRuleOf);
   return { issuer: oidcIssuer, clientId: oidcClientId.trim(), principal: oidcPrincipal.trim(), roles };
 }
@@ -161,14 +161,14 @@ function readIssuer(text: string): string {
   const issuer = text.trim();
   if (URL.canParse(issuer) && (issuer.startsWith("https://") || isOnThisMachine(new URL(issuer))))
     return issuer;
-  throw new InvalidArgumentError("It must begin with https://.");
+  throw new InvalidArgumentError("It must start with https://.");
 }
 
 function roleRuleOf(text: string): RoleRule {
   const rule = readRoleRule(text);
   if (rule !== null) return rule;
   throw new InvalidArgumentError(
-    `"${text}" is not like groups:admins=admin; roles are ${CALLER_ROLES.join(", ")}.`,
+    `"${text}" is not of the form groups:admins=admin. Valid roles: ${CALLER_ROLES.join(", ")}.`,
   );
 }
 

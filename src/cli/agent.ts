@@ -1,4 +1,4 @@
-// `tepui agent`: one agent of a cluster.
+// `tepui agent`: runs an agent.
 import { Command, InvalidArgumentError } from "commander";
 import { readAllowedHosts } from "../contract/page-guard.ts";
 import { configuredResources, parseAttributes } from "../host/agent-resources.ts";
@@ -38,80 +38,84 @@ const settings: readonly Setting[] = [
   dialedMastersSetting,
   {
     flags: "--port <port>",
-    description: "port of the agent's HTTP side, for executors and files",
+    description: "port of the agent's HTTP API",
     default: 5051,
     parse: parsePort,
   },
   {
     flags: "--listen <host>",
-    description: "address to listen on, also told to tasks and frameworks unless --ip says another",
+    description: "address to listen on; also advertised to tasks and frameworks unless --ip is set",
     default: "127.0.0.1",
     parse: parseHost,
   },
   ...tlsSettings,
   {
     flags: "--ip <address>",
-    description: "address that tasks and frameworks are told",
-    defaultText: "that of --listen",
+    description: "address to advertise to tasks and frameworks",
+    defaultText: "the --listen address",
     parse: parseHost,
   },
-  { flags: "--hostname <name>", description: "name that offers show", defaultText: "the machine's" },
+  {
+    flags: "--hostname <name>",
+    description: "hostname to report in offers",
+    defaultText: "the system's hostname",
+  },
   {
     flags: "--work-dir <path>",
-    description: "folder for checkpoints and sandboxes; kept between starts",
+    description: "directory for checkpoints and sandboxes; must persist across restarts",
     default: "tepui-agent",
   },
   {
     flags: "--runtime <runtime>",
-    description: "what runs tasks",
+    description: "runtime for tasks",
     default: "process",
     choices: ["process", "containerd"],
   },
   {
     flags: "--containerd-address <path>",
-    description: "containerd's socket",
+    description: "path of the containerd socket",
     default: DEFAULT_CONTAINERD_ADDRESS,
   },
-  { flags: "--containerd-namespace <name>", description: "namespace in containerd", default: "tepui" },
+  { flags: "--containerd-namespace <name>", description: "containerd namespace", default: "tepui" },
   {
     flags: "--containerd-snapshotter <name>",
-    description: "snapshotter of containerd",
-    defaultText: "overlayfs where it works, else native",
+    description: "containerd snapshotter",
+    defaultText: "overlayfs if supported, otherwise native",
   },
   {
     flags: "--registry-hosts <path>",
     description:
-      "folder with containerd's hosts.toml files: mirrors, plain HTTP and certificates of registries",
+      "directory of containerd hosts.toml files, which configure registry mirrors, plain HTTP and certificates",
     default: DEFAULT_HOSTS_FOLDER,
   },
   {
     flags: "--docker-config <path>",
-    description: "Docker's config.json, with the logins for registries",
-    defaultText: "$DOCKER_CONFIG/config.json or ~/.docker/config.json, if it is there",
+    description: "Docker config.json with registry credentials",
+    defaultText: "$DOCKER_CONFIG/config.json or ~/.docker/config.json, if it exists",
   },
   {
     flags: "--image-disk-headroom <share>",
     description:
-      "images that nothing uses are removed when less of the disk under --image-dir is free, such as 0.1; they come back " +
-      "when a task needs them",
-    defaultText: "they stay",
+      "remove unused images when the free fraction of the disk under --image-dir falls below this, such as 0.1; they are pulled again " +
+      "when needed",
+    defaultText: "never remove images",
     parse: share,
   },
   {
     flags: "--image-dir <path>",
     formerName: "image-folder",
-    description: "where containerd keeps its images",
+    description: "directory in which containerd stores images",
     default: "/var/lib/containerd",
   },
   ...networkSettings,
   ...fetcherSettings,
   {
     flags: "--enforce-container-disk-quota",
-    description: "end tasks that take more of the disk than they were given, sandbox and image together",
+    description: "kill tasks that exceed their disk allocation, counting both sandbox and image",
   },
   {
     flags: "--container-disk-watch-interval <seconds>",
-    description: "how often that is looked for",
+    description: "interval between disk usage checks",
     default: 15,
     parse: wholeNumber(1, 86_400),
   },
@@ -119,7 +123,7 @@ const settings: readonly Setting[] = [
     flags: "--resources <text>",
     description:
       'resources to offer, such as "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"; mem and disk in MB',
-    defaultText: "what the machine has",
+    defaultText: "detected from the host",
     joint: ";",
     file: "lines",
     parse: (text) => checked(text, configuredResources),
@@ -127,7 +131,7 @@ const settings: readonly Setting[] = [
   domainSetting,
   {
     flags: "--attributes <text>",
-    description: 'attributes, such as "rack:r1;zone:z1"',
+    description: 'agent attributes, such as "rack:r1;zone:z1"',
     default: "",
     joint: ";",
     file: "lines",
@@ -140,7 +144,7 @@ const settings: readonly Setting[] = [
   logFileSetting,
 ];
 
-/** Between two looks at how full their disk is. */
+/** Interval between checks of the free space on the image disk. */
 const IMAGES_LOOKED_AT_MS = 60_000;
 
 interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAccessFlags, TlsSettings {
@@ -171,13 +175,13 @@ interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAc
 
 export function agentCommand(): Command {
   const command = new Command("agent").description(
-    "run one agent in the foreground; SIGTERM leaves its tasks running, SIGUSR1 kills them and leaves the cluster",
+    "Run an agent in the foreground. SIGTERM stops the agent and leaves its tasks running. SIGUSR1 kills the tasks and removes the agent from the cluster.",
   );
   return withSettings(command, settings).action(run);
 }
 
 async function run(flags: AgentFlags): Promise<void> {
-  // Listened for from the first moment: a signal that comes during the start is not lost.
+  // Install the handlers first, so that a signal during startup is not lost.
   const leaveAsked = untilLeaveAsked();
   const shutdown = watchShutdown();
   const tracer = await createTracer({
@@ -221,13 +225,13 @@ async function run(flags: AgentFlags): Promise<void> {
   shutdown.exit();
 }
 
-/** The signal may come more than once. */
+/** Uses `on` rather than `once`, because the signal may be repeated. */
 function untilLeaveAsked(): Promise<"leave"> {
   return new Promise((resolve) => process.on("SIGUSR1", () => resolve("leave")));
 }
 
 async function end(agent: RunningAgent, cause: string): Promise<void> {
-  // Whoever started us is gone without a word: its tasks have no owner any more.
+  // If the parent process has died, nothing else would clean up the tasks.
   if (cause === "leave" || cause === "orphaned") await agent.shutdown();
   else await agent.stop();
 }
@@ -257,6 +261,6 @@ function runtimeOf(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"]
 function share(text: string): number {
   const value = Number(text);
   if (text.trim() === "" || !(value > 0 && value < 1))
-    throw new InvalidArgumentError("a share between 0 and 1.");
+    throw new InvalidArgumentError("It must be a fraction between 0 and 1.");
   return value;
 }

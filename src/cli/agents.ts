@@ -1,4 +1,4 @@
-// `tepui agents`: the agents of a cluster, and taking them out of the offers: deactivated, drained, gone.
+// `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { addressText } from "../kernel/address.ts";
@@ -14,7 +14,7 @@ import { watched, watchSetting } from "./watch.ts";
 const LOOK = "tepui agents list";
 const POLL_MS = 250;
 
-/** What of the answer of `/state` is looked at. */
+/** The fields of the `/state` response that this command reads. */
 export interface AgentsState {
   readonly slaves: readonly AgentRow[];
   readonly unreachable_slaves?: number;
@@ -46,46 +46,47 @@ interface DrainFlags extends OperatorFlags {
 }
 
 const WHICH = "<agent>";
-const WHICH_TEXT =
-  "its id or the end of it (S3), its address, or the name of its host if no other agent is there";
+const WHICH_TEXT = "agent ID or its last part (S3), host:port, or hostname if the host has only one agent";
 
 const drainSettings: readonly Setting[] = [
   ...operatorSettings,
   {
     flags: "--max-grace <seconds>",
-    description: "no task goes on for longer than this, whatever it asked for",
+    description: "upper limit on each task's kill grace period",
     parse: parseSeconds,
   },
-  { flags: "--mark-gone", description: "when it is drained it is gone for good: it must not come back" },
-  { flags: "--wait <seconds>", description: "wait at most so long until it is drained", parse: parseSeconds },
+  { flags: "--mark-gone", description: "mark the agent as permanently gone once it is drained" },
+  {
+    flags: "--wait <seconds>",
+    description: "wait up to this long for the drain to finish",
+    parse: parseSeconds,
+  },
 ];
 
 export function agentsCommand(): Command {
-  const command = new Command("agents").description(
-    "show agents, let new ones join, take them out of the offers and drain them",
-  );
-  add(command, "list", "agents, whether they are offered, and how many tasks they have", [
+  const command = new Command("agents").description("list, invite, deactivate and drain agents");
+  add(command, "list", "list agents with their state and number of tasks", [
     watchSetting,
     ...operatorSettings,
   ]).action(watched(list));
   withSettings(
     command
       .command("invite")
-      .description("show the command by which agents of new machines join")
+      .description("print the command that joins a new agent to the cluster")
       .action(invite),
     inviteSettings,
   );
-  add(command, "deactivate", "offer nothing more of an agent; what runs on it goes on")
+  add(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
     .argument(WHICH, WHICH_TEXT)
     .action((which: string, flags: OperatorFlags) => order("DEACTIVATE_AGENT", which, {}, flags, true));
-  add(command, "reactivate", "offer an agent again that was deactivated or has been drained")
+  add(command, "reactivate", "resume offering the resources of a deactivated or drained agent")
     .argument(WHICH, WHICH_TEXT)
     .action((which: string, flags: OperatorFlags) => order("REACTIVATE_AGENT", which, {}, flags, false));
   add(
     command,
     "drain",
-    "offer nothing more of an agent and end its tasks, which their frameworks start elsewhere; said again, it changes " +
-      "how an agent drains",
+    "deactivate an agent and kill its tasks, so that frameworks can reschedule them; run it again to change " +
+      "the options of a drain in progress",
     drainSettings,
   )
     .argument(WHICH, WHICH_TEXT)
@@ -93,7 +94,7 @@ export function agentsCommand(): Command {
   add(
     command,
     "mark-gone",
-    "an agent will never come back: its tasks are told so, and it is shut down if it is there",
+    "mark an agent as permanently gone; its tasks become TASK_GONE_BY_OPERATOR, and it is shut down if still connected",
   )
     .alias("gone")
     .argument(WHICH, WHICH_TEXT)
@@ -101,7 +102,7 @@ export function agentsCommand(): Command {
   add(
     command,
     "release",
-    "let an agent's id be taken over with another certificate, as by a machine that was built anew",
+    "unbind an agent ID from its certificate, so that a reinstalled host can reuse the ID",
   )
     .argument(WHICH, WHICH_TEXT)
     .action(release);
@@ -118,24 +119,24 @@ function add(
   return withSettings(command, settings);
 }
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 export function parseSeconds(text: string): number {
   const seconds = Number(text);
   if (/^\d+(\.\d{1,3})?$/.test(text) && seconds <= 1e9) return seconds;
-  throw new InvalidArgumentError("seconds, with at most three decimals.");
+  throw new InvalidArgumentError("It must be a number of seconds with at most three decimals.");
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
   const state = await withUnreachable(await agentsState(flags), flags);
   if (flags.json === true) printJson(state.slaves);
-  else print(state.slaves.length === 0 ? "No agent is registered." : agentsTable(state, Date.now()));
+  else print(state.slaves.length === 0 ? "No agents are registered." : agentsTable(state, Date.now()));
 }
 
 async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
   if ((state.unreachable_slaves ?? 0) === 0) return state;
   const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
   const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
-    tell(`${state.unreachable_slaves} unreachable agents are not listed: ${error.message}`);
+    tell(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
     return { rows: [] };
   });
   const { rows } = response as { readonly rows: readonly { id: string; host: string; port: number }[] };
@@ -167,7 +168,8 @@ export function agentsTable({ slaves, frameworks }: AgentsState, now: number): r
 export function stateText(agent: AgentRow, now: number): string {
   if (agent.unreachable === true) return "unreachable";
   const { drain_info: drain, estimated_drain_start_time_seconds: since = 0 } = agent;
-  if (drain === undefined) return agent.deactivated ? "deactivated" : agent.active ? "active" : "away";
+  if (drain === undefined)
+    return agent.deactivated ? "deactivated" : agent.active ? "active" : "disconnected";
   const seconds = Math.max(0, Math.round(now / 1_000 - since));
   const gone = drain.config.mark_gone === true ? ", then gone" : "";
   return drain.state === "DRAINED" ? "drained" : `draining for ${seconds} s${gone}`;
@@ -182,7 +184,7 @@ async function drain(which: string, flags: DrainFlags): Promise<void> {
   await list(flags);
 }
 
-/** As google.protobuf.Duration. */
+/** Converts to a google.protobuf.Duration. */
 export function durationOf(seconds: number): { readonly seconds: number; readonly nanos: number } {
   const whole = Math.floor(seconds);
   return { seconds: whole, nanos: Math.round((seconds - whole) * 1_000) * 1_000_000 };
@@ -212,19 +214,19 @@ async function carryOut(
     await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
   } catch (error) {
     if (!(error instanceof RejectedError && error.message === "Unknown agent")) throw error;
-    throw new Error(`no agent is called "${which}"; see ${LOOK}`, { cause: error });
+    throw new Error(`agent "${which}" not found; see ${LOOK}`, { cause: error });
   }
   return id;
 }
 
-/** An unknown word is taken for an id. @throws Error if it may mean several */
+/** A name that matches no agent is treated as an ID. @throws Error if the name is ambiguous */
 export function idOf(which: string, { slaves }: AgentsState): string {
   const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, addressText({ host, port })];
   const called = slaves.filter((agent) => namesOf(agent).includes(which));
   const named = called.length > 0 ? called : slaves.filter(({ id }) => id.endsWith(`-${which}`));
   if (named.length < 2) return named[0]?.id ?? which;
   throw new Error(
-    `${named.length} agents are at ${which}: say which by its id (${named.map(({ id }) => id).join(", ")})`,
+    `"${which}" matches ${named.length} agents; use an ID (${named.map(({ id }) => id).join(", ")})`,
   );
 }
 
@@ -232,7 +234,7 @@ async function release(which: string, flags: OperatorFlags): Promise<void> {
   const id = idOf(which, await agentsState(flags));
   const query = new URLSearchParams({ agent: id });
   await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/agent-holder?${query}`);
-  print(`${id} belongs to whoever comes as it next`);
+  print(`Released ${id}. It will be bound to the next certificate that registers with this ID.`);
 }
 
 async function drained(agentId: string, flags: OperatorFlags, deadlineMs: number): Promise<void> {
@@ -241,7 +243,7 @@ async function drained(agentId: string, flags: OperatorFlags, deadlineMs: number
     if (agent === undefined || agent.drain_info?.state === "DRAINED") return;
     if (performance.now() > deadlineMs) {
       throw new Error(
-        `agent ${agentId} is not drained in time; look with ${LOOK}, wait on with tepui agents drain`,
+        `timed out waiting for agent ${agentId} to drain; check with ${LOOK}, or run the command again to keep waiting`,
       );
     }
     await sleep(POLL_MS);

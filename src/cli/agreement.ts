@@ -1,14 +1,14 @@
-// Asks a person: before something is done that cannot be taken back, or which of several is meant.
+// Interactive prompts, such as the confirmation of an irreversible action.
 import { createInterface } from "node:readline/promises";
 import { Interrupted } from "../host/exit-codes.ts";
 
-/** Whether the word was typed. @throws Error where nobody can be asked */
+/** Returns whether the user typed the word. @throws Error if standard input is not a terminal */
 export async function isAgreed(word: string): Promise<boolean> {
-  if (!process.stdin.isTTY) throw new Error("nobody can be asked here: run it on a terminal, or with --yes");
-  return (await answerTo(`Type "${word}" to go on: `)) === word;
+  if (!process.stdin.isTTY) throw new Error("confirmation required: run this in a terminal, or pass --yes");
+  return (await answerTo(`Type "${word}" to continue: `)) === word;
 }
 
-/** What is typed in answer, without blanks around it. Only for a terminal. @throws Interrupted at Ctrl-C */
+/** Reads a trimmed line from the terminal. @throws Interrupted on Ctrl-C */
 export async function answerTo(question: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {

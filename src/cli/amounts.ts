@@ -1,12 +1,12 @@
-// Amounts of resources as operators write and read them: `cpus:2;mem:1024`.
+// Parses and formats resource amounts such as `cpus:2;mem:1024`.
 import { InvalidArgumentError } from "commander";
 import { parse } from "../allocator/index.ts";
 import { slipIn } from "../host/resource-names.ts";
 
-/** By name; mem and disk in MB. */
+/** Keyed by resource name. `mem` and `disk` are in MB. */
 export type Amounts = Readonly<Record<string, number>>;
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 export function parseAmounts(text: string): Amounts {
   const resources = parse(text);
   if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
@@ -21,7 +21,7 @@ export function parseAmounts(text: string): Amounts {
   return Object.fromEntries(amounts);
 }
 
-/** What a task needs, as it was written. @throws InvalidArgumentError that says what is wrong */
+/** Validates a task's resource requirements and returns the text unchanged. @throws InvalidArgumentError */
 export function parseNeeds(text: string): string {
   const resources = parse(text);
   if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
@@ -32,7 +32,7 @@ export function parseNeeds(text: string): string {
   return text;
 }
 
-/** `cpus:2; mem:1024`; a dash for nothing. */
+/** Returns `cpus:2; mem:1024`, or a dash if there are no amounts. */
 export function amountsText(amounts: Amounts): string {
   const parts = Object.entries(amounts).map(([name, amount]) => `${name}:${amount}`);
   return parts.length === 0 ? "-" : parts.join("; ");

@@ -1,4 +1,4 @@
-// `tepui attach`: the terminal of a running task, with the habits of docker's.
+// `tepui attach`: attaches to a running task's terminal, like `docker attach`.
 import { Command } from "commander";
 import { EXIT, shellCodeOfStatus } from "../host/exit-codes.ts";
 import { AttachedTask } from "./attached-task.ts";
@@ -16,17 +16,17 @@ interface AttachFlags extends OperatorFlags {
 
 export function attachCommand(): Command {
   const command = new Command("attach")
-    .description("join the terminal of a running task, or see what it writes; ends with its exit code")
-    .argument("<task>", "its id, its name, or a part of one that no other task has")
+    .description("Attach to the terminal or output of a running task. Exits with the task's exit code.")
+    .argument("<task>", "task ID or name, or a unique part of either")
     .addHelpText(
       "after",
       "\nA task without a terminal takes no input. Ctrl-C detaches and leaves the task running.",
     );
   return withSettings(command, [
-    { flags: "--no-stdin", description: "look on, and type nothing" },
+    { flags: "--no-stdin", description: "do not forward standard input" },
     {
       flags: "--detach-keys <keys>",
-      description: "what leaves the terminal without ending the task",
+      description: "key sequence that detaches without stopping the task",
       default: "ctrl-p,ctrl-q",
       parse: (text) => checked(text, readKeys),
     },
@@ -36,12 +36,14 @@ export function attachCommand(): Command {
 
 async function attach(which: string, flags: AttachFlags): Promise<void> {
   const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
-  if (task.isOver) throw new Error(`${task.id} does not run any more: it is ${task.state}`);
-  if (task.agent.address === null) throw new Error(`the agent of ${task.id} is not there`);
-  if (task.containers.length === 0) throw new Error(`${task.id} has no container yet: it is ${task.state}`);
+  if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
+  if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);
+  if (task.containers.length === 0) throw new Error(`task ${task.id} has no container yet (${task.state})`);
   const hasInput = task.hasTerminal && flags.stdin;
   if (hasInput && !process.stdin.isTTY)
-    throw new Error("this is no terminal: --no-stdin looks on, and tepui exec -i takes what is piped in");
+    throw new Error(
+      "standard input is not a terminal; use --no-stdin to only watch, or tepui exec -i to pipe input",
+    );
   const end = await new AttachedTask({
     sandbox: { agent: task.agent.address, path: task.sandbox },
     containers: task.containers,
@@ -49,11 +51,11 @@ async function attach(which: string, flags: AttachFlags): Promise<void> {
     hasInput,
     leaving: new KeyWatch(readKeys(flags.detachKeys)),
   }).join();
-  if (end.how === "left") tellBetween(`${task.id} runs on`);
+  if (end.how === "left") tellBetween(`detached; ${task.id} is still running`);
   else process.exitCode = end.status === null ? await codeOf(task, flags) : shellCodeOfStatus(end.status);
 }
 
-/** Its agent did not say how it ended. */
+/** Derives the exit code from the task's state when the agent did not report an exit status. */
 async function codeOf({ id, framework }: ClusterTask, flags: AttachFlags): Promise<number> {
   const tasks = await clusterTasks(clusterTarget(flags));
   const state = tasks.find((task) => task.id === id && task.framework.id === framework.id)?.state;

@@ -1,5 +1,5 @@
-// A running task, joined with the terminal here: what it shows, and what is typed. When its agent is started again, it goes on from
-// where it was cut off.
+// Connects the local terminal to a running task's input and output. After an agent restart, the output resumes where it
+// stopped.
 import type { IncomingMessage } from "node:http";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,7 +12,7 @@ import { ContainerInput, containerId, copyOutput, exitStatus } from "./session.t
 import { tellBetween } from "./terminal.ts";
 
 const RETRY_MS = 200;
-/** Of a line that is not at its end, such as a prompt, so much is looked for. Bytes. */
+/** How far to search back for the start of an unfinished line, such as a prompt. */
 const LINE_BYTES_MAX = 4096;
 const NEWLINE = 0x0a;
 const CTRL_C = 0x03;
@@ -21,24 +21,24 @@ const RECOVERING = 503;
 
 export interface AttachedOptions {
   readonly sandbox: SandboxAddress;
-  /** The container and those around it, the outermost first. */
+  /** The container's ID, preceded by its ancestors, outermost first. */
   readonly containers: readonly string[];
-  /** All that it has shown before, too; else only the line that is not at its end. */
+  /** Whether to replay all earlier output. Otherwise only the last, unfinished line is replayed. */
   readonly fromStart: boolean;
   readonly hasInput: boolean;
-  /** Null: it is not left but by its end. */
+  /** Detects the detach keys. Null if the user cannot detach. */
   readonly leaving: KeyWatch | null;
 }
 
 export type AttachedEnd =
-  /** @property status as of wait(2); null if that is not known */
+  /** @property status as returned by wait(2); null if unknown */
   { readonly how: "ended"; readonly status: number | null } | { readonly how: "left" };
 
 export class AttachedTask {
   readonly #options: AttachedOptions;
-  /** Of the task's `stdout`: up to where it was shown. Null before anything was. */
+  /** How much of the task's `stdout` file has been printed. Null before the first output. */
   #offset: number | null;
-  /** Null while the agent is away. */
+  /** Null while the agent is unreachable. */
   #input: ContainerInput | null = null;
   readonly #left = new AbortController();
 
@@ -47,12 +47,12 @@ export class AttachedTask {
     this.#offset = options.fromStart ? 0 : null;
   }
 
-  /** @throws AgentError if it cannot be attached to */
+  /** @throws AgentError if the agent rejects the attach call */
   async join(): Promise<AttachedEnd> {
     const { stdin } = process;
     const { hasInput } = this.#options;
     const type = (typed: Uint8Array): void => this.#type(typed);
-    // What is typed before somebody reads it waits.
+    // Input is buffered until the connection is open.
     if (hasInput) stdin.on("data", type).pause();
     const terminal = {
       isRaw: hasInput && stdin.isTTY,
@@ -73,15 +73,15 @@ export class AttachedTask {
       const answer = await this.#open(id);
       if (answer === "ended") return await this.#finish(null);
       if (answer !== "away") {
-        if (isAway) tellBetween("the agent is back");
+        if (isAway) tellBetween("reconnected to the agent");
         isAway = false;
         const status = exitStatus(sandbox.agent, id, this.#left.signal);
         if (await this.#show(answer, id)) return await this.#finish(await status);
       }
       if (!isAway && !this.#left.signal.aborted)
-        tellBetween("the agent is away, waiting for it; Ctrl-C leaves");
+        tellBetween("lost the connection to the agent, reconnecting; press Ctrl-C to detach");
       isAway = true;
-      // Somebody may want to leave.
+      // Keep reading input, so that the user can detach.
       if (this.#options.hasInput) process.stdin.resume();
     }
     return { how: "left" };
@@ -102,7 +102,7 @@ export class AttachedTask {
     }
   }
 
-  /** @returns whether it has ended */
+  /** @returns whether the task has exited */
   async #show(answer: IncomingMessage, id: ReturnType<typeof containerId>): Promise<boolean> {
     const begins = Number(answer.headers["tepui-output-begins"] ?? 0);
     const leave = (): void => void answer.destroy();
@@ -128,14 +128,14 @@ export class AttachedTask {
     }
   }
 
-  /** What it has shown since it was cut off; at first, the line that is not at its end. */
+  /** The output written while disconnected or, on the first connection, the unfinished last line. */
   async #missed(begins: number): Promise<Uint8Array> {
     const from = this.#offset ?? Math.max(0, begins - LINE_BYTES_MAX);
     const bytes = await orNothing(bytesFrom(this.#options.sandbox, "stdout", from, begins - from));
     return this.#offset === null ? bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1) : bytes;
   }
 
-  /** A change of size makes programs that fill the screen draw it anew. */
+  /** Resizes the terminal twice, which makes full-screen programs redraw. */
   async #keyboard(id: ReturnType<typeof containerId>): Promise<ContainerInput> {
     const input = await ContainerInput.open(this.#options.sandbox.agent, id);
     const window = windowOf(process.stdout);
@@ -154,7 +154,7 @@ export class AttachedTask {
     }
   }
 
-  /** What is in the file and was not told. */
+  /** Prints any output that is in the file but was not streamed. */
   async #finish(status: number | null): Promise<AttachedEnd> {
     const show = async (bytes: Uint8Array): Promise<void> => void process.stdout.write(bytes);
     if (this.#offset !== null) {

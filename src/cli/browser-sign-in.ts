@@ -1,5 +1,5 @@
-// A person signs in at an OpenID Connect provider: in this machine's browser, which brings the answer back to a port of ours, or
-// by a code to type in a browser elsewhere.
+// OpenID Connect login. Uses the local browser with a loopback redirect, or the device code flow if there is no
+// browser.
 import { spawn } from "node:child_process";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -8,10 +8,10 @@ import { discoverProvider } from "../host/sign-in.ts";
 import { tell } from "./terminal.ts";
 
 const SCOPE = "openid email profile";
-/** A person has that long. */
+/** How long the user has to log in. */
 const PATIENCE_MS = 10 * 60_000;
 
-/** @returns the provider's token about whoever has signed in @throws Error if nobody did, or the provider refuses */
+/** @returns the ID token @throws Error on timeout, or if the provider rejects the login */
 export async function signIn(place: { readonly issuer: string; readonly clientId: string }): Promise<string> {
   const provider = await discoverProvider(place.issuer, place.clientId);
   const hasCodes = provider.serverMetadata().device_authorization_endpoint !== undefined;
@@ -26,7 +26,7 @@ function hasBrowser(): boolean {
 async function byCode(provider: Configuration): Promise<string> {
   const client = await import("openid-client");
   const asked = await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
-  tell(`open ${asked.verification_uri} in any browser and type ${asked.user_code}`);
+  tell(`open ${asked.verification_uri} in a browser and enter the code ${asked.user_code}`);
   const signal = AbortSignal.timeout(PATIENCE_MS);
   const answer = await client.pollDeviceAuthorizationGrant(provider, asked, undefined, { signal });
   return tokenIn(answer);
@@ -57,15 +57,18 @@ async function byBrowser(provider: Configuration): Promise<string> {
   }
 }
 
-/** Where the browser was sent after the sign-in. */
+/** Resolves with the URL to which the provider redirects the browser. */
 function answerTo(server: Server, port: number): Promise<URL> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("nobody has signed in for ten minutes")), PATIENCE_MS);
+    const timer = setTimeout(
+      () => reject(new Error("timed out after ten minutes waiting for the sign-in")),
+      PATIENCE_MS,
+    );
     server.on("request", ({ url = "/" }, response: ServerResponse) => {
       const found = new URL(url, `http://127.0.0.1:${port}`);
       const isAnswer = found.searchParams.has("code") || found.searchParams.has("error");
       response.writeHead(isAnswer ? 200 : 404, { "Content-Type": "text/plain", Connection: "close" });
-      response.end(isAnswer ? "You can close this page and go back to the terminal.\n" : "");
+      response.end(isAnswer ? "You can close this page and return to the terminal.\n" : "");
       if (!isAnswer) return;
       clearTimeout(timer);
       resolve(found);
@@ -73,7 +76,7 @@ function answerTo(server: Server, port: number): Promise<URL> {
   });
 }
 
-/** If there is none, the address that was told is enough. */
+/** Failures are ignored, because the URL has also been printed. */
 function openBrowser(address: string): void {
   if (!hasBrowser()) return;
   const program = process.platform === "darwin" ? "open" : "xdg-open";
@@ -83,6 +86,6 @@ function openBrowser(address: string): void {
 }
 
 function tokenIn({ id_token }: { readonly id_token?: string | undefined }): string {
-  if (id_token === undefined) throw new Error("the provider's answer says nothing of who has signed in");
+  if (id_token === undefined) throw new Error("the provider's response has no ID token");
   return id_token;
 }

@@ -1,4 +1,4 @@
-// `tepui can-i kill task X`: whether the caller may, with the rule that says so.
+// `tepui can-i`: checks a permission and prints the rule that grants or denies it.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { clusterTarget, sendToLeader } from "./client/masters.ts";
@@ -15,8 +15,10 @@ interface Verdict {
 
 export function canICommand(): Command {
   const command = new Command("can-i")
-    .description("say whether you may do something, and which rule says so; ends with 1 if you may not")
-    .argument("<words...>", "such as: kill task web; or a permission of the ACLs and what it is for");
+    .description(
+      "Check whether you have a permission, and print the rule that applies. Exits with 1 if the permission is denied.",
+    )
+    .argument("<words...>", 'an action such as "kill task web", or an ACL permission and its object');
   return withSettings(command, operatorSettings).action(canI);
 }
 
@@ -26,7 +28,7 @@ async function canI(words: readonly string[], flags: OperatorFlags): Promise<voi
   const verdict = JSON.parse(text) as Verdict;
   if (flags.json === true) printJson(verdict);
   else {
-    const who = verdict.name === null ? "nobody in particular" : verdict.name;
+    const who = verdict.name === null ? "an anonymous user" : verdict.name;
     print(`${verdict.isAllowed ? "yes" : "no"}, as ${who}: ${verdict.reason}`);
   }
   if (!verdict.isAllowed) process.exitCode = EXIT.failed;

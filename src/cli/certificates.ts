@@ -1,4 +1,4 @@
-// `tepui certificates`: those by which callers and agents are known, and withdrawing them.
+// `tepui certificates`: lists and revokes the certificates of clients and agents.
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { pushAll } from "../kernel/lists.ts";
@@ -14,7 +14,7 @@ interface CertificateView {
   readonly id: string;
   readonly name: string;
   readonly role: string;
-  /** Wall time, ms, as the other times. */
+  /** Milliseconds since the epoch, like the other times. */
   readonly expiresAt: number;
   readonly seenAt?: number;
   readonly revokedAt?: number;
@@ -22,23 +22,19 @@ interface CertificateView {
 }
 
 export function certificatesCommand(): Command {
-  const command = new Command("certificates").description(
-    "show the certificates by which callers are known, and withdraw them",
-  );
+  const command = new Command("certificates").description("list and revoke client certificates");
   withSettings(
     command
       .command("list")
-      .description("those with which somebody has come, and those that are revoked")
+      .description("list the certificates that clients have presented, and revoked ones")
       .action(list),
     operatorSettings,
   );
   withSettings(
     command
       .command("revoke")
-      .description(
-        "withdraw certificates: masters and agents refuse them from then on, and end their connections",
-      )
-      .argument("<certificate...>", "its file, or its id or name in `tepui certificates list`")
+      .description("revoke certificates; masters and agents reject them and close their connections")
+      .argument("<certificate...>", "certificate file, or an ID or name from `tepui certificates list`")
       .action(revoke),
     operatorSettings,
   );
@@ -50,13 +46,13 @@ async function list(flags: OperatorFlags): Promise<void> {
     readonly certificates: readonly CertificateView[];
   };
   if (flags.json === true) printJson(certificates);
-  else if (certificates.length === 0) print("Nobody has come with a certificate yet.");
+  else if (certificates.length === 0) print("No client has presented a certificate yet.");
   else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(rowOf)));
 }
 
 function rowOf({ id, name, role, agentId, expiresAt, revokedAt }: CertificateView): readonly string[] {
   const expires = `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`;
-  const state = revokedAt === undefined ? "holds" : `revoked ${new Date(revokedAt).toISOString()}`;
+  const state = revokedAt === undefined ? "valid" : `revoked ${new Date(revokedAt).toISOString()}`;
   return [id, name, role, agentId ?? "", expires, state];
 }
 
@@ -68,10 +64,10 @@ async function revoke(which: readonly string[], flags: OperatorFlags): Promise<v
     pushAll(revoked, (JSON.parse(answer) as { readonly revoked: readonly CertificateView[] }).revoked);
   }
   if (flags.json === true) printJson(revoked);
-  else print(revoked.map(({ id, name }) => `${id} of ${name} is revoked`));
+  else print(revoked.map(({ id, name }) => `Revoked certificate ${id} of ${name}.`));
 }
 
-/** Of a file, if it is one; an id or a name is left as it is. */
+/** Reads the certificate if the argument is a file. An ID or name is returned unchanged. */
 async function contentOf(which: string): Promise<string> {
   return await readFile(which, "utf8").catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT" || /\/|\.(?:pem|crt|cer)$/.test(which)) throw error;

@@ -1,5 +1,4 @@
-// The tasks of a whole cluster as its leader knows them, each with the agent that it is on, and which of them is meant by a
-// word.
+// Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
 import { addressText } from "../kernel/address.ts";
 import { isTerminal } from "../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./client/masters.ts";
@@ -11,25 +10,26 @@ export interface ClusterTask {
   readonly agent: {
     readonly id: string;
     readonly hostname: string;
-    /** `host:port`; null if the agent has left. */
+    /** `host:port`; null if the agent is no longer registered. */
     readonly address: string | null;
   };
-  /** `TASK_RUNNING` */
+  /** For example `TASK_RUNNING`. */
   readonly state: string;
-  /** Since when it is in that state; null if that was not told. */
+  /** When the task entered that state; null if unknown. */
   readonly since: string | null;
   /** Such as `31000-31001` and `31080->80/tcp`. */
   readonly ports: readonly string[];
-  /** Where its files are, for the agent's files endpoints. */
+  /** The sandbox path for the agent's `/files` endpoints. */
   readonly sandbox: string;
-  /** Of its container and those around it, the outermost first; empty before it has one. */
+  /** The container's ID, preceded by its ancestors, outermost first. Empty until the container exists. */
   readonly containers: readonly string[];
-  /** What it shows there and what is typed can be joined. */
+  /** Whether the task has a TTY to attach to. */
   readonly hasTerminal: boolean;
+  /** Whether the task is in a terminal state. The name is part of `tepui ps --json`. */
   readonly isOver: boolean;
 }
 
-/** What of the answer of `/state` is looked at. */
+/** The fields of the `/state` response that are needed here. */
 interface LegacyState {
   readonly slaves: readonly { readonly id: string; readonly hostname: string; readonly pid: string }[];
   readonly frameworks: readonly LegacyFramework[];
@@ -81,7 +81,7 @@ interface PortMapping {
   readonly protocol?: string;
 }
 
-/** Those that run first, then the newest first. @throws as queryLeader does */
+/** Running tasks first, then newest first. @throws as `queryLeader` */
 export async function clusterTasks(patience: ClusterTarget): Promise<readonly ClusterTask[]> {
   return tasksIn((await queryLeader("/state", patience)) as LegacyState);
 }
@@ -135,7 +135,7 @@ function containersOf({ statuses = [] }: LegacyTask): readonly string[] {
   return path;
 }
 
-/** What its agent says of its networks counts more than what it asked for. */
+/** The port mappings that the agent reports take precedence over the requested ones. */
 function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly string[] {
   const inNetworks = (networks: readonly NetworkInfo[] = []) =>
     networks.flatMap(({ port_mappings = [] }) => port_mappings);
@@ -156,7 +156,7 @@ function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly 
       });
 }
 
-/** Every word has to be in something of the task. */
+/** Every search term must occur in at least one of the task's fields. */
 export function isMeantBy(words: readonly string[], task: ClusterTask): boolean {
   const text = [
     task.id,
@@ -171,18 +171,18 @@ export function isMeantBy(words: readonly string[], task: ClusterTask): boolean 
   return words.every((word) => text.toLowerCase().includes(word.toLowerCase()));
 }
 
-/** Choices that are named before it is only said how many there are. */
+/** The most candidates to list in the error for an ambiguous name. */
 const CHOICES_MAX = 5;
 
 /**
- * By its id, else by its name, else by a part of either; one that runs before those that are over.
- * @throws Error that names the choice if it may mean several, or says that it means none
+ * Finds a task by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones.
+ * @throws Error if no task matches, or several do
  */
 export function taskCalled(which: string, tasks: readonly ClusterTask[]): ClusterTask {
   const ways: readonly ((task: ClusterTask) => boolean)[] = [
     ({ id }) => id === which,
     ({ name }) => name === which,
-    // The tasks of the service /shop/db are called db.shop.
+    // The tasks of the service /shop/db are named db.shop.
     ({ name }) => name === which.split("/").filter(Boolean).reverse().join("."),
     ({ id, name }) => id.includes(which) || name.includes(which),
   ];
@@ -190,15 +190,15 @@ export function taskCalled(which: string, tasks: readonly ClusterTask[]): Cluste
   const live = meant.filter(({ isOver }) => !isOver);
   const choice = live.length > 0 ? live : meant;
   const [only, another] = choice;
-  if (only === undefined || which === "") throw new Error(`no task is called "${which}"; see tepui ps -a`);
+  if (only === undefined || which === "") throw new Error(`task "${which}" not found; see tepui ps -a`);
   if (another === undefined) return only;
-  const names = choice.slice(0, CHOICES_MAX).map(({ id, framework }) => `${id} (of ${framework.name})`);
+  const names = choice.slice(0, CHOICES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
   const more = choice.length - names.length;
   const all = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  throw new Error(`"${which}" may mean ${choice.length} tasks: say which by its id, or a part of it: ${all}`);
+  throw new Error(`"${which}" matches ${choice.length} tasks; use an ID or a unique part of one: ${all}`);
 }
 
-/** `hostname:port`, as a person would go there. */
+/** Returns `hostname:port`, or the agent ID if the hostname is unknown. */
 export function agentText({ agent }: ClusterTask): string {
   const port = Number(/:(\d+)$/.exec(agent.address ?? "")?.[1] ?? 0);
   return agent.hostname === "" ? agent.id : addressText({ host: agent.hostname, port });

@@ -9,14 +9,14 @@ import { checked, wholeNumber } from "./settings.ts";
 export const DEFAULT_PORT = DEFAULT_PORTS.api;
 export const parsePort = wholeNumber(0, 65_535);
 
-/** `host:port` of a master's API in the one form in which it is stored and shown. @throws InvalidArgumentError */
+/** Normalizes a master's API address to `host:port`. @throws InvalidArgumentError */
 export function parseApiAddress(text: string): string {
   const address = readAddress(text, DEFAULT_PORTS.api);
   if (address.ok) return addressText(address.value);
   throw new InvalidArgumentError(`${address.error}.`);
 }
 
-/** A name or an address without a port. @throws InvalidArgumentError */
+/** A hostname or IP address without a port. @throws InvalidArgumentError */
 export function parseHost(text: string): string {
   const host = readHost(text);
   if (host.ok) return host.value;
@@ -26,15 +26,15 @@ export function parseHost(text: string): string {
 export const logSettings: readonly Setting[] = [
   {
     flags: "--log-level <level>",
-    description: "least level of log lines",
+    description: "minimum log level",
     default: "info",
     choices: LOG_LEVELS,
   },
   {
     flags: "--log-format <format>",
-    description: "json: one object a line; text: for people",
+    description: "log format; json writes one object per line",
     default: process.stderr.isTTY ? "text" : "json",
-    defaultText: "text on a terminal, else json",
+    defaultText: "text on a terminal, otherwise json",
     choices: ["json", "text"],
   },
 ];
@@ -42,40 +42,39 @@ export const logSettings: readonly Setting[] = [
 export const logFileSetting: Setting = {
   flags: "--external-log-file <path>",
   description:
-    "file that standard error goes to, to be read by the API as Mesos' own log; it is written by whoever starts this",
+    "file to which standard error is redirected; Tepui does not write it, but serves it through the API as the process log",
   defaultText: "none",
 };
 
-/** Of masters and agents alike. */
+/** Shared by masters and agents. */
 export const domainSetting: Setting = {
   flags: "--domain <json|file>",
   description:
-    "where the machine stands, such as " +
-    '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}, or a file with that; agents in another region ' +
-    "than the leading master's are offered to REGION_AWARE frameworks only",
+    "fault domain of this host, as a file or as JSON such as " +
+    '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}; agents outside the ' +
+    "leading master's region are offered only to REGION_AWARE frameworks",
   defaultText: "none",
   file: "json",
   parse: (text) => checked(text, readDomain),
 };
 
-/** Of masters and agents alike. */
+/** Shared by masters and agents. */
 export const allowedHostsSetting: Setting = {
   flags: "--allowed-hosts <names>",
   description:
-    "further names under which browsers reach this server, and whose pages may call it, such as " +
-    "tepui.example.com,*.ops.example.com; programs need none",
+    "additional hostnames that browsers may use as Host or Origin, such as " +
+    "tepui.example.com,*.ops.example.com; other clients are not affected",
   separator: ",",
 };
 
 export const dialedMastersSetting: Setting = {
   flags: "--master <host:port>",
-  description:
-    "API address of a master, port 5050 if none is said; several with commas or by repeating the flag; any of them will do",
+  description: "address of any master (default port 5050); separate several with commas or repeat the flag",
   default: [`127.0.0.1:${DEFAULT_PORT}`],
   defaultText: `127.0.0.1:${DEFAULT_PORT}`,
   separator: ",",
   parse: parseApiAddress,
 };
 
-/** Of commands that somebody calls masters with. */
+/** For client commands, which authenticate with the user's saved login. */
 export const mastersSetting: Setting = { ...dialedMastersSetting, isCalled: true };

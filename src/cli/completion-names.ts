@@ -1,4 +1,5 @@
-// Names from the running cluster, for a shell that waits for them: those that can be had in a moment, or none.
+// Fetches the names of tasks, agents and other objects for shell completion. Returns none if the cluster is slow to
+// respond.
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressText } from "../kernel/address.ts";
 import { requestJson } from "./client/http.ts";
@@ -9,11 +10,11 @@ import { useLogin } from "./logins.ts";
 
 export interface Candidate {
   readonly word: string;
-  /** What it means; may be empty. */
+  /** A description of the candidate. May be empty. */
   readonly text: string;
 }
 
-/** A shell does not look broken for so long. */
+/** Any longer and the shell would seem to hang. */
 const PATIENCE_MS = 1_000;
 const NAMES_MAX = 500;
 
@@ -24,7 +25,7 @@ interface Named {
   readonly name: string;
 }
 
-/** By what commands call their arguments. */
+/** Keyed by the name of the argument that is being completed. */
 const KINDS: Readonly<Record<string, readonly Ask[]>> = {
   task: [tasks],
   "running-task": [runningTasks],
@@ -37,7 +38,7 @@ const KINDS: Readonly<Record<string, readonly Ask[]>> = {
   id: [members],
 };
 
-/** @param before the line so far: it may say which masters */
+/** @param before the preceding arguments, which may include `--master` */
 export async function namesOf(kind: string, before: readonly string[]): Promise<readonly Candidate[]> {
   const asked = Object.hasOwn(KINDS, kind) ? (KINDS[kind] ?? []) : [];
   if (asked.length === 0) return [];

@@ -1,8 +1,8 @@
-// What can follow a line that begins with `tepui`: commands and flags as they say it themselves, names as the cluster has them.
+// Computes shell completions: commands and flags from the command definitions, and names from the cluster.
 import type { Command, Option } from "commander";
 import { type Candidate, namesOf } from "./completion-names.ts";
 
-/** Of the list of all commands. */
+/** An entry in the list of top-level commands. */
 export interface Listed {
   readonly name: string;
   readonly formerName?: string;
@@ -10,7 +10,7 @@ export interface Listed {
   load(): Promise<Command>;
 }
 
-/** @param words after `tepui`, the last of them unfinished, which may be empty */
+/** @param words the arguments after `tepui`; the last one is being completed and may be empty */
 export async function candidatesFor(
   commands: readonly Listed[],
   words: readonly string[],
@@ -40,10 +40,10 @@ async function allAfter(
   return await argumentsOf(command, positionIn(rest, options), before);
 }
 
-const HELP = { word: "help", text: "how a command is used" };
-const HELP_FLAG = { word: "--help", text: "how it is used" };
+const HELP = { word: "help", text: "show help for a command" };
+const HELP_FLAG = { word: "--help", text: "show help" };
 
-/** The command that the words lead to, and those that are for it. */
+/** Returns the subcommand that the arguments select, and the remaining arguments. */
 function within(
   command: Command,
   words: readonly string[],
@@ -70,7 +70,7 @@ async function valuesOf(option: Option, before: readonly string[]): Promise<read
   return await namesOf(/[<[]([^\]>]+)/.exec(option.flags)?.[1] ?? "", before);
 }
 
-/** How many arguments have been given. */
+/** Counts the positional arguments. */
 function positionIn(rest: readonly string[], options: readonly Option[]): number {
   const takesNext = (word: string): boolean =>
     !word.includes("=") && options.some((option) => isCalled(option, word) && !option.isBoolean());
@@ -90,7 +90,9 @@ async function argumentsOf(
   return await namesOf(kindOf(argument.name(), command), before);
 }
 
-/** Of `<name>` its command says whose. Only what a task has written can be asked for when it is over. */
+/**
+ * A `<name>` argument names an object of the parent command, such as a service. Only `logs` accepts terminated tasks.
+ */
 function kindOf(argument: string, command: Command): string {
   if (argument === "name") return command.parent?.name() ?? "";
   return argument === "task" && command.name() !== "logs" ? "running-task" : argument;

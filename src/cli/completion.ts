@@ -1,4 +1,4 @@
-// `tepui completion`: the few lines by which a shell completes `tepui`, and what such a line asks for.
+// `tepui completion`: prints the completion script for a shell, and serves that script's queries.
 import { Argument, Command } from "commander";
 import type { Candidate } from "./completion-names.ts";
 import type { Listed } from "./completion-words.ts";
@@ -10,9 +10,9 @@ type Shell = (typeof SHELLS)[number];
 
 export function completionCommand(commands: readonly Listed[]): Command {
   return new Command("completion")
-    .description("let bash, zsh or fish complete commands, flags, and names from the running cluster")
-    .addArgument(new Argument("<shell>", "which one").choices(SHELLS))
-    .argument("[words...]", "for the shell itself: the line so far, after --, to be told what can follow")
+    .description("Print a script that completes commands, flags, and names from the running cluster.")
+    .addArgument(new Argument("<shell>", "shell to print the script for").choices(SHELLS))
+    .argument("[words...]", "used by the script: the command line to complete, after --")
     .action((shell: Shell, words: readonly string[]) => complete(commands, shell, words));
 }
 
@@ -24,18 +24,18 @@ async function complete(commands: readonly Listed[], shell: Shell, words: readon
   const { candidatesFor } = await import("./completion-words.ts");
   const found = await candidatesFor(commands, shell === "bash" ? words.map(unescaped) : words);
   print(found.map((candidate) => LINES[shell](candidate)));
-  // A master that does not answer is not waited for.
+  // Do not wait for pending requests to an unresponsive master.
   process.exit();
 }
 
-/** As the shell wants a word and what it means. */
+/** Formats a candidate and its description for each shell. */
 const LINES: Readonly<Record<Shell, (candidate: Candidate) => Line>> = {
   bash: ({ word }) => escaped(word),
   zsh: ({ word, text }) => `${word.replaceAll(":", "\\:")}:${text}`,
   fish: ({ word, text }) => new Painted(`${visible(word)}\t${visible(text)}`),
 };
 
-/** Bash takes a word into the line as it is: a name that frameworks chose must not become a command there. */
+/** Bash inserts candidates verbatim, so a name chosen by a framework could otherwise inject a command. */
 function escaped(word: string): string {
   return word.replace(/[^\w./:@%+=,-]/g, "\\$&");
 }

@@ -1,5 +1,4 @@
-// Flags of `tepui run` that say what the task's container is like, with docker's names and forms; the agent reads them as docker's
-// parameters.
+// Container flags with Docker's names and syntax. They reach the agent as Docker parameters.
 import { InvalidArgumentError } from "commander";
 import type { ContainerInfo, Parameter } from "../contract/types.ts";
 import type { TaskRequest } from "../frameworks/sdk/index.ts";
@@ -13,26 +12,26 @@ export const containerSettings: readonly Setting[] = [
   listOf(
     "volume",
     "-v, --volume <mount>",
-    "/path/on/the/agent:/path/in/the/container, with :ro for reading only",
+    "mount an agent path as /host/path:/container/path; append :ro for read-only",
   ),
   {
     flags: "-e, --env <variable>",
-    description: "environment variable, NAME=value; NAME alone takes its value from here; repeat for more",
+    description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
     parse: (text, before) => [...listBefore(before), variable(text)],
   },
   {
-    ...one("hostname", "--hostname <name>", "name that the container has for itself"),
+    ...one("hostname", "--hostname <name>", "hostname of the container"),
     variable: "TEPUI_CONTAINER_HOSTNAME",
   },
   one("workdir", "-w, --workdir <path>", "working directory in the container"),
-  one("entrypoint", "--entrypoint <program>", "program of which the command's words are the arguments"),
-  listOf("cap-add", "--cap-add <capability>", "capability that the container has besides"),
-  listOf("cap-drop", "--cap-drop <capability>", "capability that it has not"),
-  listOf("device", "--device <device>", "device of the agent that the container has"),
-  { flags: "--privileged", description: "give the container all rights of the machine" },
+  one("entrypoint", "--entrypoint <program>", "program to run; the command becomes its arguments"),
+  listOf("cap-add", "--cap-add <capability>", "add a Linux capability"),
+  listOf("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
+  listOf("device", "--device <device>", "expose a host device to the container"),
+  { flags: "--privileged", description: "give the container full privileges on the host" },
   {
     flags: "--memory-limit <size>",
-    description: 'most memory that the task gets, such as "512m" or "2g", where it may have more than --mem',
+    description: 'hard memory limit, such as "512m" or "2g"; may be higher than --mem',
     parse: readMegabytes,
   },
 ];
@@ -51,14 +50,14 @@ export interface ContainerFlags {
   readonly memoryLimit?: number;
 }
 
-/** What only a container can have is no flag for a task without image; null if all is well. */
+/** Returns an error message if a container-only flag is used without an image, otherwise null. */
 export function slipIn(flags: ContainerFlags): string | null {
   const [first] = parametersOf(flags);
   if (flags.image !== undefined || (first === undefined && flags.privileged !== true)) return null;
-  return `--${first?.key ?? "privileged"} is for containers: name an --image`;
+  return `--${first?.key ?? "privileged"} requires --image`;
 }
 
-/** @param window of its terminal; null for none */
+/** @param window the size of the task's terminal; null for no terminal */
 export function containerParts(
   flags: ContainerFlags,
   window: TerminalWindow | null = null,
@@ -85,7 +84,7 @@ function containerOf(flags: ContainerFlags): Partial<ContainerInfo> {
   return { ...named, docker: { image, ...(privileged ? { privileged } : {}), parameters } };
 }
 
-/** Those that need an image. */
+/** The parameters that require an image. */
 function parametersOf(flags: ContainerFlags): readonly Parameter[] {
   const given: readonly (readonly [key: string, values: readonly (string | undefined)[] | undefined])[] = [
     ["workdir", [flags.workdir]],
@@ -110,14 +109,14 @@ function one(key: string, flags: string, description: string): Setting {
 
 function listOf(key: string, flags: string, description: string): Setting {
   const parse = (text: string, before: unknown) => [...listBefore(before), checkedParameter(key, text)];
-  return { flags, description: `${description}; repeat for more`, parse };
+  return { flags, description: `${description}; repeatable`, parse };
 }
 
 function listBefore(before: unknown): readonly unknown[] {
   return Array.isArray(before) ? before : [];
 }
 
-/** As the agent will read it. */
+/** Validates the value with the agent's own rules. */
 function checkedParameter(key: string, value: string): string {
   const expected = expectedOf({ key, value });
   if (expected !== null) throw new InvalidArgumentError(`It must be ${expected}.`);
@@ -129,15 +128,15 @@ function variable(text: string): string {
   if (name.trim() === "") throw new InvalidArgumentError("It must be NAME=value.");
   if (name !== text) return text;
   const value = process.env[name];
-  if (value === undefined) throw new InvalidArgumentError(`There is no variable ${name} here to take over.`);
+  if (value === undefined) throw new InvalidArgumentError(`The environment variable ${name} is not set.`);
   return `${name}=${value}`;
 }
 
-/** Without a unit it is megabytes, as everywhere here. */
+/** A number without a unit is in megabytes, like `--mem`. */
 function readMegabytes(text: string): number {
   const bytes = readBytes(/^\s*[\d.]+\s*$/.test(text) ? `${text.trim()}m` : text);
   if (bytes === undefined || bytes < BYTES_PER_MB) {
-    throw new InvalidArgumentError('It must be a size of 1 MB at least, such as "512m".');
+    throw new InvalidArgumentError('It must be a size of at least 1 MB, such as "512m".');
   }
   return Math.ceil(bytes / BYTES_PER_MB);
 }

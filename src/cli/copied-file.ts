@@ -1,28 +1,31 @@
-// What a task writes, copied to our own output, from where the last copy ended.
+// Copies a task's output file to a local stream incrementally.
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
 import { copyFile, NoFile, startOfTail } from "./sandbox-file.ts";
 import { ShownText } from "./shown-output.ts";
 
-/** One of the two files that a task writes to. */
+/** Follows a task's `stdout` or `stderr` file. */
 export class CopiedFile {
   readonly #name: "stdout" | "stderr";
   readonly #to: NodeJS.WriteStream;
   readonly #text: ShownText | null;
   #offset = 0;
 
-  /** @param isRaw a terminal gets every byte, too */
+  /** @param isRaw do not escape control characters, even on a terminal */
   constructor(name: "stdout" | "stderr", to: NodeJS.WriteStream, isRaw: boolean) {
     this.#name = name;
     this.#to = to;
     this.#text = to.isTTY && !isRaw ? new ShownText() : null;
   }
 
-  /** So that only its last lines are copied. */
+  /** Skips all but the last `lines` lines. */
   async skipTo(sandbox: SandboxAddress, lines: number): Promise<void> {
     this.#offset = await orNothing(startOfTail(sandbox, this.#name, lines), 0);
   }
 
-  /** What is new. @returns whether there is such a file @throws Error if the agent does not answer */
+  /**
+   * Copies the bytes added since the last call. @returns whether the file exists @throws Error if the agent is
+   * unreachable
+   */
   copy(sandbox: SandboxAddress): Promise<boolean> {
     const copied = copyFile(sandbox, this.#name, this.#offset, async (bytes) => {
       await this.#write(this.#text?.take(bytes) ?? bytes);

@@ -1,4 +1,5 @@
-// `tepui cp`: files out of a running task and into it, by tar(1) on both sides: names, rights and links come along.
+// `tepui cp`: copies files to and from a running task. Runs tar(1) on both sides, which preserves names, permissions
+// and links.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { stat } from "node:fs/promises";
@@ -13,12 +14,15 @@ import { withSettings } from "./settings.ts";
 
 export function cpCommand(): Command {
   const command = new Command("cp")
-    .description("copy files and folders out of a running task, or into it")
+    .description("Copy files and directories to or from a running task.")
     .argument(
       "<from>",
-      "a path here, or TASK:PATH; in the task it begins in its folder unless it is absolute; - for a tar archive that is piped",
+      "local path, TASK:PATH (relative to the task's working directory), or - for a tar archive on standard input or output",
     )
-    .argument("<to>", "the same; a folder that is there takes what is copied under its name");
+    .argument(
+      "<to>",
+      "destination in the same form; if it is an existing directory, the source is copied into it",
+    );
   return withSettings(
     command,
     operatorSettings.filter(({ flags }) => flags !== "--json"),
@@ -30,7 +34,7 @@ interface InTask {
   readonly path: string;
 }
 
-/** A path here may have a colon too, if it begins with a dot or a slash. */
+/** Parses `TASK:PATH`. A path that starts with a dot or a slash is local, even if it contains a colon. */
 function inTask(text: string): InTask | null {
   const colon = text.indexOf(":");
   if (colon <= 0 || /^[./]/.test(text)) return null;
@@ -41,11 +45,11 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   const [source, target] = [inTask(from), inTask(to)];
   const place = source ?? target;
   if (place === null || (source !== null && target !== null)) {
-    throw new Error("one of the two has to be in a task, as in web:logs, and the other here");
+    throw new Error("exactly one of the two paths must be in a task, such as web:logs");
   }
   const task = taskCalled(place.task, await clusterTasks(clusterTarget(flags)));
   if (task.isOver || task.agent.address === null)
-    throw new Error(`${task.id} does not run: it is ${task.state}`);
+    throw new Error(`task ${task.id} is not running (${task.state})`);
   if (source !== null && to === "-") await inContainer(task, PACK, [source.path], null, process.stdout);
   else if (source !== null) await copyOut(task, source.path, to);
   else if (from === "-") await inContainer(task, 'exec tar -x -C "$1"', [place.path], process.stdin, null);
@@ -73,13 +77,13 @@ async function copyIn(task: ClusterTask, from: string, path: string): Promise<vo
   const packing = spawn("tar", ["-c", "-C", dirname(whole), "--", basename(whole)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  // Into a folder under its own name; else it gets the name that is given.
+  // If the destination is a directory, copy into it. Otherwise the copy takes the destination's name.
   const script = [
     'if [ -d "$1" ]; then exec tar -x -C "$1"; fi',
     'folder=$(dirname -- "$1"); draft=$(mktemp -d "$folder/.cp-XXXXXX") || exit 1',
     'tar -x -C "$draft" && mv -- "$draft/$2" "$1"; code=$?; rm -rf -- "$draft"; exit $code',
   ].join("\n");
-  // What nobody has read when a process ends is thrown away, unless it is piped.
+  // Node discards a child's unread output when the child exits, unless the output is piped.
   await withTar(packing, () =>
     inContainer(task, script, [path, basename(whole)], packing.stdout.pipe(new PassThrough()), null),
   );
@@ -91,7 +95,7 @@ async function withTar(tar: ReturnType<typeof spawn>, work: () => Promise<void>)
   await work();
   tar.stdin?.end();
   const [code] = (await ended) as [number | null];
-  if (code !== 0) throw new Error(`tar ended with ${code} here`);
+  if (code !== 0) throw new Error(`the local tar exited with code ${code}`);
 }
 
 async function inContainer(
@@ -112,10 +116,12 @@ async function inContainer(
   });
   const status = await session.ended;
   if (status !== 0)
-    throw new Error(`${id} could not do it: its container needs sh and tar, and the path has to be there`);
+    throw new Error(
+      `the copy failed in task ${id}; check that the path exists and that the container has sh and tar`,
+    );
 }
 
-/** For sed's expressions, which tar takes. */
+/** Escapes text for the sed expression of `tar --transform`. */
 function pattern(text: string): string {
   return text.replaceAll(/[\\.*[\]^$,]/g, "\\$&");
 }

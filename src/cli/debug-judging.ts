@@ -1,23 +1,24 @@
-// A bisection by hand, as with git: somebody says of moments whether they were good or bad, and is led to the next to look at.
+// Manual bisection, as in `git bisect`: the user marks positions as good or bad, and the debugger moves to the
+// midpoint.
 import { arrive } from "./debug-moves.ts";
 import type { Reply, Session } from "./debug-session.ts";
 import { overviewReply } from "./debug-tables.ts";
 
 export async function judge(session: Session, as: "good" | "bad", index: number): Promise<Reply> {
   const other = as === "good" ? "bad" : "good";
-  // Whoever says the contrary of the same moment takes the first word back.
+  // Marking the same position the other way replaces the earlier mark.
   const before = session.judged[other] === index ? null : session.judged[other];
   session.judged = as === "good" ? { good: index, bad: before } : { good: before, bad: index };
   const { good, bad } = session.judged;
   if (good === null || bad === null)
     return {
       json: { good, bad },
-      lines: [`${index} is ${as}. Now say of another moment that it is ${other}.`],
+      lines: [`Marked ${index} as ${as}. Now mark another position as ${other}.`],
     };
   if (Math.abs(bad - good) === 1) {
     session.judged = { good: null, bad: null };
     return await arrive(session, Math.max(good, bad), [
-      good < bad ? "This one broke it." : "This one mended it.",
+      good < bad ? "This is the first bad entry." : "This is the first good entry.",
     ]);
   }
   session.at = Math.floor((good + bad) / 2);
@@ -25,6 +26,6 @@ export async function judge(session: Session, as: "good" | "bad", index: number)
   const { json, lines } = await overviewReply(session);
   return {
     json: { good, bad, ...(json as object) },
-    lines: [`Is this good or bad? About ${looks} more to look at.`, ...lines],
+    lines: [`Is this position good or bad? About ${looks} steps left.`, ...lines],
   };
 }

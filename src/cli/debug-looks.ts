@@ -1,4 +1,4 @@
-// Entries, events, tables and differences as the debugger shows them.
+// Formats log entries and their events for the debugger.
 
 import type { PastEntry } from "../debugger/index.ts";
 import { describeEvent, shownEvent } from "../debugger/index.ts";
@@ -7,7 +7,7 @@ import { minOf } from "../kernel/lists.ts";
 import type { Names } from "./debug-names.ts";
 import type { Reply } from "./debug-session.ts";
 
-/** Of one entry; `list` has all. */
+/** The most events printed for one entry. `list` prints all of them. */
 const EVENTS_SHOWN_MAX = 20;
 
 export interface ShownEvent {
@@ -30,7 +30,7 @@ export function eventsOf({ index, content }: PastEntry): readonly ShownEvent[] {
   }));
 }
 
-/** @param marked positions of events that are pointed at */
+/** @param marked the indexes of the events to highlight */
 export function entryReply(
   names: Names,
   entry: PastEntry,
@@ -40,7 +40,7 @@ export function entryReply(
   const events = eventsOf(entry);
   const { index, content } = entry;
   const lines = events.map(({ text }, i) => `${marked.has(i) ? ">" : " "} ${names.in(text)}`);
-  // What is pointed at is seen, wherever it stands in a long entry.
+  // In a long entry, print the events around the first highlighted one.
   const from = Math.max(0, minOf(marked, lines.length) - EVENTS_SHOWN_MAX / 2);
   const begin = lines.length <= EVENTS_SHOWN_MAX || marked.size === 0 ? 0 : from;
   const shown = lines.slice(begin, begin + EVENTS_SHOWN_MAX);

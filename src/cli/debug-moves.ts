@@ -1,4 +1,4 @@
-// Going through a log: step by step, to a moment, to the next stop.
+// The debugger's navigation commands (step, goto, continue) and breakpoints.
 import {
   entriesAfter,
   entriesUpTo,
@@ -13,7 +13,8 @@ import { entryAt, learnNames, type NamedStop, type Reply, type Session, stopOf }
 
 export async function step(session: Session, direction: 1 | -1, rest: string): Promise<Reply> {
   const count = rest.trim() === "" ? 1 : Number(rest);
-  if (!Number.isSafeInteger(count) || count < 1) throw new Error("say how many entries, such as 10");
+  if (!Number.isSafeInteger(count) || count < 1)
+    throw new Error("the number of entries must be a positive integer, such as 10");
   const { past } = session.history;
   const way = direction === 1 ? entriesAfter(past, session.at) : entriesUpTo(past, session.at - 1);
   let found: PastEntry | null = null;
@@ -37,8 +38,11 @@ export async function moved(
 }
 
 function end({ history, at }: Session, direction: 1 | -1): Reply {
-  const text = direction === 1 ? `The log ends with entry ${history.past.last}.` : "The log begins here.";
-  return { json: null, lines: [`${text} You are at ${at}.`], isNothing: true };
+  const text =
+    direction === 1
+      ? `Reached the end of the log (entry ${history.past.last}).`
+      : "Reached the start of the log.";
+  return { json: null, lines: [`${text} Current position: ${at}.`], isNothing: true };
 }
 
 export async function arrive(session: Session, index: number, note: readonly string[] = []): Promise<Reply> {
@@ -49,7 +53,9 @@ export async function arrive(session: Session, index: number, note: readonly str
   return {
     json: { index, time: timeText(wall), events: [] },
     lines: [
-      index === 0 ? "Before the first entry" : `Entry ${index}, ${timeText(wall)}: nothing of the cluster's`,
+      index === 0
+        ? "Before the first entry"
+        : `Entry ${index}, ${timeText(wall)}: internal Raft entry, no events`,
       ...note,
     ],
   };
@@ -62,20 +68,20 @@ export async function go(session: Session, direction: 1 | -1, rest: string): Pro
   const hit = stops.length === 0 ? null : await findStop(past, session.at, direction, stops);
   if (hit === null) {
     if (rest.trim() !== "")
-      return { json: null, lines: [`None. You are still at ${session.at}.`], isNothing: true };
+      return { json: null, lines: [`No match. Current position: ${session.at}.`], isNothing: true };
     session.at = direction === 1 ? past.last : past.first;
     return end(session, direction);
   }
   const stop = stops[hit.stop];
   const entry = await entryAt(session, hit.index);
-  if (entry === null || stop === undefined) throw new Error(`entry ${hit.index} is gone`);
+  if (entry === null || stop === undefined) throw new Error(`entry ${hit.index} is no longer in the log`);
   const note =
     hit.change === null
       ? []
       : [`${stop.watched?.text}: ${hit.change.from ?? "none"} → ${hit.change.to ?? "none"}`];
   return await moved(session, entry, meantIn(entry, stop), [
     ...note,
-    ...(rest.trim() === "" ? [`at: ${stop.text}`] : []),
+    ...(rest.trim() === "" ? [`breakpoint: ${stop.text}`] : []),
   ]);
 }
 
@@ -96,12 +102,12 @@ export function stopsReply({ stops }: Session): Reply {
   const lines = all.map(({ number, text }) => `${number}  ${text}`);
   return {
     json: all,
-    lines: lines.length === 0 ? ["No breakpoints. Set one: break task web failed"] : lines,
+    lines: lines.length === 0 ? ["No breakpoints. To set one, try: break task web failed"] : lines,
   };
 }
 
 export function forget(session: Session, which: string): Reply {
   if (which === "") session.stops.clear();
-  else if (!session.stops.delete(Number(which))) throw new Error(`there is no breakpoint ${which}`);
+  else if (!session.stops.delete(Number(which))) throw new Error(`breakpoint ${which} does not exist`);
   return stopsReply(session);
 }

@@ -1,4 +1,4 @@
-// Events name frameworks and agents by their ids, which are long and say nothing. People see what these are called.
+// Replaces the long framework and agent IDs in event text with readable names.
 
 import { addressText } from "../kernel/address.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -8,7 +8,7 @@ export class Names {
   readonly #taken = new Set<string>();
   #ids = /$^/g;
 
-  /** Of all that this state knows; what was learned before stays. */
+  /** Adds the names of all agents and frameworks in the state. Names that are already known are retained. */
   learn({ clusterId, agents, frameworks, completedFrameworks }: ClusterState): void {
     if (clusterId === null) return;
     this.#ids = new RegExp(`${clusterId.replace(/[^\w-]/g, "\\$&")}-(\\w+)`, "g");
@@ -18,7 +18,7 @@ export class Names {
       this.#add(id, /\s/.test(spec.name) ? `"${spec.name}"` : spec.name);
   }
 
-  /** Ids without a name, as those of offers, lose what all of the cluster begin with; moments become times. */
+  /** An ID without a name, such as an offer's, loses its cluster prefix. Timestamps become ISO dates. */
   in(text: string): string {
     return text
       .replace(this.#ids, (id, end: string) => this.#names.get(id) ?? end)

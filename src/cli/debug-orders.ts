@@ -1,4 +1,4 @@
-// What can be said to the debugger. An order takes the rest of its line and gives an answer, as data and in words.
+// The debugger's commands. Each takes the rest of its input line and returns a result as both JSON and text.
 import { TABLES } from "../debugger/index.ts";
 import { judge } from "./debug-judging.ts";
 import { arrive, forget, go, keep, step, stopsReply } from "./debug-moves.ts";
@@ -15,11 +15,11 @@ import { overviewReply, tableReply } from "./debug-tables.ts";
 
 export interface Order {
   readonly name: string;
-  /** Other names that users of gdb know. */
+  /** Alternative names, mostly from gdb. */
   readonly aliases?: readonly string[];
   readonly usage: string;
   readonly text: string;
-  /** An empty line says it again. */
+  /** Whether an empty line repeats the command. */
   readonly isRepeated?: true;
   run(session: Session, rest: string): Promise<Reply>;
 }
@@ -29,7 +29,7 @@ export const ORDERS: readonly Order[] = [
     name: "step",
     aliases: ["s", "next", "n"],
     usage: "[N]",
-    text: "the next entry, or the Nth from here",
+    text: "move forward N entries (default 1)",
     isRepeated: true,
     run: (session, rest) => step(session, 1, rest),
   },
@@ -37,38 +37,38 @@ export const ORDERS: readonly Order[] = [
     name: "back",
     aliases: ["reverse-step", "rs", "prev"],
     usage: "[N]",
-    text: "the entry before, or the Nth before",
+    text: "move back N entries (default 1)",
     isRepeated: true,
     run: (session, rest) => step(session, -1, rest),
   },
   {
     name: "goto",
     aliases: ["g", "jump"],
-    usage: "MOMENT",
-    text: "an entry (812, +10, -10, first, last) or a time (14:05, 10m)",
+    usage: "POSITION",
+    text: "move to an entry (812, +10, -10, first, last) or a time (14:05, 10m)",
     run: async (session, rest) => await arrive(session, await indexOf(session, rest.trim())),
   },
   {
     name: "continue",
     aliases: ["c"],
-    usage: "[WHAT]",
-    text: "on to the next event or condition that is meant, or breakpoint",
+    usage: "[FILTER]",
+    text: "run forward to the next match or breakpoint",
     isRepeated: true,
     run: (session, rest) => go(session, 1, rest),
   },
   {
     name: "reverse",
     aliases: ["reverse-continue", "rc"],
-    usage: "[WHAT]",
-    text: "the same, backwards",
+    usage: "[FILTER]",
+    text: "run backward to the previous match or breakpoint",
     isRepeated: true,
     run: (session, rest) => go(session, -1, rest),
   },
   {
     name: "break",
     aliases: ["b"],
-    usage: "[WHAT]",
-    text: "stop there from now on; alone: show where",
+    usage: "[FILTER]",
+    text: "set a breakpoint, or list the breakpoints",
     run: async (session, rest) =>
       rest.trim() === "" ? stopsReply(session) : keep(session, await stopOf(session, rest)),
   },
@@ -76,7 +76,7 @@ export const ORDERS: readonly Order[] = [
     name: "watch",
     aliases: ["w"],
     usage: "VALUE",
-    text: "stop whenever it is another: watch leader",
+    text: "break when a value changes, such as: watch leader",
     run: async (session, rest) =>
       keep(session, {
         text: `watch ${rest.trim()}`,
@@ -89,14 +89,14 @@ export const ORDERS: readonly Order[] = [
     name: "delete",
     aliases: ["d"],
     usage: "[N]",
-    text: "forget a breakpoint, or all",
+    text: "delete breakpoint N, or all breakpoints",
     run: async (session, rest) => forget(session, rest.trim()),
   },
   {
     name: "show",
     aliases: ["info", "i"],
-    usage: "[TABLE [WORD…]]",
-    text: `the cluster, or its ${Object.keys(TABLES).join(", ")}`,
+    usage: "[TABLE [TERM…]]",
+    text: `show an overview, or a table: ${Object.keys(TABLES).join(", ")}`,
     run: (session, rest) =>
       rest.trim() === "" ? overviewReply(session) : tableReply(session, wordsOf(rest)),
   },
@@ -104,50 +104,50 @@ export const ORDERS: readonly Order[] = [
     name: "print",
     aliases: ["p"],
     usage: "VALUE",
-    text: 'tasks.running, task("web").state, agents[state != connected].cpus',
+    text: 'print a value, such as tasks.running or task("web").state',
     run: valueReply,
   },
   {
     name: "why",
-    usage: "NAME [NEEDS]",
-    text: "why a framework or task waits at this moment; NEEDS: cpus:1;mem:64",
+    usage: "NAME [RESOURCES]",
+    text: "explain why a framework or task is waiting; RESOURCES: cpus:1;mem:64",
     run: whyReply,
   },
   {
     name: "diff",
     usage: "[FROM [TO]]",
-    text: "what is different after two entries; alone: what this one changed",
+    text: "compare two positions, or show what the current entry changed",
     run: differencesReply,
   },
   {
     name: "list",
     aliases: ["l", "log"],
-    usage: "[N] [WHAT]",
-    text: "the last events up to here that are meant",
+    usage: "[N] [FILTER]",
+    text: "list the last N matching events up to the current position",
     run: eventsReply,
   },
   {
     name: "bisect",
-    usage: "CONDITION [from MOMENT] [to MOMENT]",
-    text: "the entry that made it true, or broke it",
+    usage: "CONDITION [from POSITION] [to POSITION]",
+    text: "find the entry at which a condition changed",
     run: breakReply,
   },
   {
     name: "good",
-    usage: "[MOMENT]",
-    text: "bisect by hand: all was well here",
+    usage: "[POSITION]",
+    text: "mark a position as good in a manual bisection",
     run: async (session, rest) => await judge(session, "good", await momentOr(session, rest)),
   },
   {
     name: "bad",
-    usage: "[MOMENT]",
-    text: "bisect by hand: here it was not",
+    usage: "[POSITION]",
+    text: "mark a position as bad in a manual bisection",
     run: async (session, rest) => await judge(session, "bad", await momentOr(session, rest)),
   },
   {
     name: "export",
     usage: "FILE [FROM [TO]]",
-    text: "these entries and the state before them as a file for tepui debug, anywhere",
+    text: "save entries and the preceding state to a file for tepui debug",
     run: exportReply,
   },
 ];

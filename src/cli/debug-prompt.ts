@@ -1,4 +1,4 @@
-// The debugger's prompt: lines from a terminal, with history, completion and Ctrl-C, or from a pipe.
+// The debugger's prompt. Reads commands from a terminal (with history, completion and Ctrl-C) or from a pipe.
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
@@ -32,7 +32,10 @@ export async function converse(
     lines.on("SIGINT", () => interrupted(lines, patience));
     const { past } = session.history;
     show(await overviewReply(session));
-    show({ json: null, lines: [`Entries ${past.first + 1} to ${past.last}. help says what there is.`] });
+    show({
+      json: null,
+      lines: [`Loaded entries ${past.first + 1} to ${past.last}. Type "help" for a list of commands.`],
+    });
   }
   const ask = (): void => {
     if (!isTyped) return;
@@ -44,7 +47,7 @@ export async function converse(
   for await (const typed of lines) {
     const line = typed.trim() === "" ? last : typed.trim();
     if (ENDS.has(line)) break;
-    patience.isOver = false;
+    patience.isCanceled = false;
     const isDone = line === "" || line.startsWith("#") || (await said(session, line, show));
     if (!isDone && !isTyped) {
       process.exitCode = EXIT.failed;
@@ -56,7 +59,7 @@ export async function converse(
   lines.close();
 }
 
-/** Whether it could be carried out; if not, the reason has been told. */
+/** Runs a command and prints its result or its error. Returns whether it succeeded. */
 async function said(session: Session, line: string, show: (reply: Reply) => void): Promise<boolean> {
   try {
     show(await carryOut(session, line));
@@ -72,9 +75,9 @@ function isRepeated(line: string): boolean {
   return word !== "" && !/^(help|h|\?|#.*)$/.test(word) && orderOf(word).isRepeated === true;
 }
 
-/** Ends a search that is under way, and empties a line that is not. */
+/** Ctrl-C cancels a running search and clears the input line. */
 function interrupted(lines: Interface, patience: Patience): void {
-  patience.isOver = true;
+  patience.isCanceled = true;
   emptyLine(lines);
 }
 
@@ -96,13 +99,13 @@ async function readHistory(): Promise<string[]> {
   return text.split("\n").filter((line) => line !== "");
 }
 
-/** The newest first. That it could not be kept is no reason to stop. */
+/** @param lines newest first */
 async function writeHistory(kept: readonly string[]): Promise<void> {
   const file = historyFile();
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
     await writeFile(file, `${kept.join("\n")}\n`, { mode: 0o600 });
   } catch {
-    // It is only missed.
+    // The history is a convenience, so a failed write does not end the session.
   }
 }

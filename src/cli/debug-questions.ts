@@ -1,4 +1,4 @@
-// Questions about the moment at which a debugger stands, and about stretches of the log.
+// The debugger's commands that query the current position or a range of the log.
 import { bisect, differencesOf, differenceText, entriesUpTo, isMeant, sightOf } from "../debugger/index.ts";
 import { exportSlice } from "../host/log-slice.ts";
 import { pushAll } from "../kernel/lists.ts";
@@ -16,7 +16,7 @@ import {
   wordsOf,
 } from "./debug-session.ts";
 
-/** Of a list that was asked for without a number. */
+/** The default number of events for `list`. */
 const EVENTS_LISTED = 20;
 
 export async function valueReply(session: Session, rest: string): Promise<Reply> {
@@ -49,7 +49,7 @@ export async function differencesReply(session: Session, rest: string): Promise<
   const head = `From ${before} to ${after}`;
   return {
     json: { from: before, to: after, differences },
-    lines: lines.length === 0 ? [`${head}: nothing that people would name`] : [head, ...lines],
+    lines: lines.length === 0 ? [`${head}: no relevant changes`] : [head, ...lines],
   };
 }
 
@@ -73,7 +73,10 @@ export async function eventsReply(session: Session, rest: string): Promise<Reply
   const lines = events.map(({ index, time, text }) => `${index} ${time} ${session.names.in(text)}`);
   return {
     json: events,
-    lines: lines.length === 0 ? ["None up to here; continue looks further on."] : lines,
+    lines:
+      lines.length === 0
+        ? ["No matching events up to this position. Use continue to search forward."]
+        : lines,
     ...(lines.length === 0 ? { isNothing: true } : {}),
   };
 }
@@ -86,16 +89,16 @@ export async function breakReply(session: Session, rest: string): Promise<Reply>
     from === undefined ? past.first : await indexOf(session, from),
     to === undefined ? past.last : await indexOf(session, to),
   ];
-  if (start >= last) throw new Error(`nothing lies between ${start} and ${last}`);
+  if (start >= last) throw new Error(`there are no entries between ${start} and ${last}`);
   const found = await bisect(past, asked, start, last);
   if (found === null) {
     const value = await past.look(last, (state) => asked.of(state));
-    const text = `It is ${Boolean(value)} from ${start} to ${last}, all the time.`;
+    const text = `The condition is ${Boolean(value)} throughout entries ${start} to ${last}.`;
     return { json: null, lines: [text], isNothing: true };
   }
   const entry = await entryAt(session, found.index);
-  if (entry === null) throw new Error(`entry ${found.index} is gone`);
-  const note = `${asked.text}: ${found.isTrue ? "true from here on, false before" : "false from here on, true before"}`;
+  if (entry === null) throw new Error(`entry ${found.index} is no longer in the log`);
+  const note = `${asked.text}: ${found.isTrue ? "changed from false to true" : "changed from true to false"}`;
   const reply = await moved(session, entry, new Set([found.event]), [note]);
   return { ...reply, json: { ...(reply.json as object), condition: asked.text, isTrue: found.isTrue } };
 }
@@ -103,7 +106,7 @@ export async function breakReply(session: Session, rest: string): Promise<Reply>
 export async function exportReply(session: Session, rest: string): Promise<Reply> {
   const { past, dataDirectory } = session.history;
   const [file, ...moments] = wordsOf(rest);
-  if (file === undefined) throw new Error("name a new file: export slice.tepui 800 812");
+  if (file === undefined) throw new Error("a file name is required, such as: export slice.tepui 800 812");
   const [from, to] = await Promise.all(moments.map((word) => indexOf(session, word)));
   const first = Math.max(past.first + 1, from ?? session.at);
   const last = Math.max(first, to ?? session.at);
@@ -112,8 +115,8 @@ export async function exportReply(session: Session, rest: string): Promise<Reply
   return {
     json: { file, first, last, bytes },
     lines: [
-      `${file}: entries ${first} to ${last} and the state before them. Look at it anywhere: tepui debug ${file}`,
-      "It holds all that the cluster knew then, so show it to nobody who may not see that.",
+      `Exported entries ${first} to ${last} and the preceding state. Open them with: tepui debug ${file}`,
+      "The file contains the full cluster state, which may be sensitive. Share it with care.",
     ],
   };
 }

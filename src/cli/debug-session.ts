@@ -1,4 +1,4 @@
-// Where a debugger stands in a log, at what it is to stop, and how moments and events are said to it.
+// The state of a debugger session, and the parsing of log positions and event filters.
 import {
   describeEvent,
   type EventTest,
@@ -19,29 +19,29 @@ export interface Session {
   readonly source: string;
   readonly history: RecordedHistory;
   readonly names: Names;
-  /** The entry after which everything is shown. */
+  /** The current position. Commands see the state after this entry. */
   at: number;
-  /** By their numbers, which are given once. */
+  /** Breakpoints and watchpoints, keyed by number. */
   readonly stops: Map<number, NamedStop>;
-  /** Entries that somebody has judged, for a bisection by hand. */
+  /** The entries marked in a manual bisection. */
   judged: { readonly good: number | null; readonly bad: number | null };
 }
 
 export interface NamedStop extends Stop {
-  /** As it was said. */
+  /** The breakpoint as the user typed it. */
   readonly text: string;
 }
 
 export interface Reply {
   readonly json: unknown;
   readonly lines: readonly Line[];
-  /** What was looked for is not there. */
+  /** The search found nothing. */
   readonly isNothing?: true;
 }
 
-/** Set when somebody presses Ctrl-C. */
+/** Set when the user presses Ctrl-C. */
 export interface Patience {
-  isOver: boolean;
+  isCanceled: boolean;
 }
 
 export async function beginSession(
@@ -62,15 +62,15 @@ export async function beginSession(
   return session;
 }
 
-/** Of frameworks and agents that there are here. */
+/** Collects the names of the frameworks and agents at the current position. */
 export async function learnNames({ history, names, at }: Session): Promise<void> {
   await history.past.look(at, (state) => names.learn(state));
 }
 
 export const MOMENTS =
-  "an entry, +10 or -10 from here, first, last, 14:05, 2026-12-21T14:05, or 10m for ten minutes before the log's end";
+  "an entry index, an offset (+10, -10), first, last, a time (14:05, 2026-12-21T14:05), or a duration before the end of the log (10m)";
 
-/** @throws Error that says what can be said */
+/** Resolves a position to an entry index. @throws Error that lists the valid forms */
 export async function indexOf({ history, at }: Session, text: string): Promise<number> {
   const { past } = history;
   const named: Readonly<Record<string, number>> = {
@@ -86,11 +86,11 @@ export async function indexOf({ history, at }: Session, text: string): Promise<n
   const moment = readMoment(text, end);
   if (moment.kind === "time") return await history.indexAt(moment.ms);
   if (moment.index < past.first || moment.index > past.last)
-    throw new Error(`the log has entries ${past.first} to ${past.last}`);
+    throw new Error(`position out of range: the log has entries ${past.first} to ${past.last}`);
   return moment.index;
 }
 
-/** For the answers of history, which know nothing of the moment before the first entry. */
+/** The current position for history queries, which do not accept a position before the first entry. */
 export function momentOf({ history, at }: Session): string {
   return String(Math.max(at, history.past.first + 1));
 }
@@ -103,11 +103,11 @@ function readMoment(text: string, end: number) {
   try {
     return momentIn(text, end);
   } catch {
-    throw new Error(`"${text}" is no moment: say ${MOMENTS}`);
+    throw new Error(`invalid position "${text}": expected ${MOMENTS}`);
   }
 }
 
-/** @throws Error that says what is wrong */
+/** @throws Error if the expression is invalid */
 export function expressionOf({ history }: Session, text: string): Expression {
   const read = readExpression(text, history.past.namesTask);
   if (read.ok) return read.value;
@@ -115,8 +115,8 @@ export function expressionOf({ history }: Session, text: string): Expression {
 }
 
 /**
- * `TaskStatusUpdated`, `task web failed`, `agent node1 if tasks.running < 3`, `if leader == "m2"`: events with all of these
- * words, and a condition.
+ * Parses a breakpoint: terms that an event must all match, and an optional condition. Examples: `TaskStatusUpdated`,
+ * `task web failed`, `agent node1 if tasks.running < 3`, `if leader == "m2"`.
  */
 export async function stopOf(session: Session, text: string): Promise<NamedStop> {
   const [, before = "", condition] = /^(.*?)(?:(?:^|\s+)if\s+(.*))?$/s.exec(text.trim()) ?? [];
@@ -129,7 +129,7 @@ export async function stopOf(session: Session, text: string): Promise<NamedStop>
   };
 }
 
-/** Null for no words. */
+/** Null if the filter is empty. */
 export async function eventTestOf(session: Session, text: string): Promise<EventTest | null> {
   const words = wordsOf(text).filter((word) => word !== "event");
   const about: ReadonlySet<string>[] = [];
@@ -151,12 +151,15 @@ export async function eventTestOf(session: Session, text: string): Promise<Event
   return words.length === 0 ? null : { about, words: rest, lineOf };
 }
 
-/** With quotes around those that have blanks. */
+/** Splits at whitespace, except inside quotes. */
 export function wordsOf(text: string): readonly string[] {
   return [...text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([, a, b, c]) => a ?? b ?? c ?? "");
 }
 
-/** Of what has that name here or at the log's end; else the name is the id. */
+/**
+ * The IDs of the objects with this name at the current position or at the end of the log. The name itself also counts
+ * as an ID.
+ */
 async function idsOf({ history, at }: Session, table: Table, name: string): Promise<ReadonlySet<string>> {
   const { past } = history;
   const ids = new Set<string>([name]);
@@ -169,7 +172,7 @@ async function idsOf({ history, at }: Session, table: Table, name: string): Prom
   return ids;
 }
 
-/** The entry as it stands in the log; null for one of Raft's own. */
+/** Null for Raft's internal entries. */
 export async function entryAt({ history }: Session, index: number): Promise<PastEntry | null> {
   if (index <= history.past.first) return null;
   const part = await history.past.part(index);

@@ -1,4 +1,4 @@
-// The cluster after an entry, as a few lines or one of its tables.
+// The debugger's `show` command: an overview of the cluster, or one of its tables.
 import { FACTS, TABLES, type Value } from "../debugger/index.ts";
 import { nearestOf } from "../kernel/nearest.ts";
 import { timeText } from "./debug-looks.ts";
@@ -6,7 +6,7 @@ import { momentOf, type Reply, type Session } from "./debug-session.ts";
 import { table } from "./table.ts";
 import type { Line } from "./terminal.ts";
 
-/** In words; as JSON there are all. */
+/** Applies to text output only. JSON output has all rows. */
 const ROWS_SHOWN_MAX = 100;
 
 interface Overview {
@@ -35,8 +35,8 @@ export async function overviewReply(session: Session): Promise<Reply> {
     ["tasks", countsText(tasks)],
     ...(["cpus", "mem", "gpus"] as const)
       .filter((name) => total[name] > 0)
-      .map((name) => [name, `${used[name]} used, ${offered[name]} offered, of ${total[name]}`]),
-    ["no offers", waiting.map(({ name }) => name).join(", ") || "nobody"],
+      .map((name) => [name, `${used[name]} used, ${offered[name]} offered, ${total[name]} total`]),
+    ["waiting", waiting.map(({ name }) => name).join(", ") || "none"],
   ];
   const lines = rows.map(([name = "", text = ""]) => `  ${name.padEnd(10)} ${text}`);
   return { json: value, lines: [`After entry ${index}, ${timeText(time)}`, ...lines] };
@@ -49,14 +49,14 @@ function countsText(counts: Readonly<Record<string, number>>): string {
   );
 }
 
-/** @param words the table, and what its rows must have */
+/** @param args the table name, followed by terms that each row must contain */
 export async function tableReply({ history, at }: Session, words: readonly string[]): Promise<Reply> {
   const [name = "", ...wanted] = words;
   const found = Object.entries(TABLES).find(([plural, { one }]) => plural === name || one === name);
   if (found === undefined) {
     const near = nearestOf(name, Object.keys(TABLES));
     throw new Error(
-      `there is no table "${name}"; ${near === null ? `there is ${Object.keys(TABLES).join(", ")}` : `did you mean ${near}?`}`,
+      `unknown table "${name}"; ${near === null ? `valid tables: ${Object.keys(TABLES).join(", ")}` : `did you mean ${near}?`}`,
     );
   }
   const [, { columns, rows }] = found;
@@ -69,7 +69,7 @@ export async function tableReply({ history, at }: Session, words: readonly strin
   return { json, lines: cells.length === 0 ? ["None."] : shownTable(columns, cells) };
 }
 
-/** Without columns in which none of them has anything. */
+/** Omits columns that are empty in every row. */
 function shownTable(columns: readonly string[], cells: readonly (readonly Value[])[]): readonly Line[] {
   const told = columns
     .map((_, i) => i)
@@ -91,7 +91,7 @@ function cellText(value: Value): string {
   return value === null ? "" : String(value);
 }
 
-/** What a condition can begin with. */
+/** The identifiers that can start an expression. */
 export const NAMES: readonly string[] = [
   ...Object.keys(TABLES),
   ...Object.keys(FACTS),

@@ -1,4 +1,4 @@
-// From a line that somebody typed to the order that it is, and to what could come next.
+// Dispatches a debugger input line to its command, and provides help and tab completion.
 import { TABLES, tableOf } from "../debugger/index.ts";
 import { nearestOf } from "../kernel/nearest.ts";
 import { ORDERS, type Order } from "./debug-orders.ts";
@@ -12,7 +12,7 @@ export async function carryOut(session: Session, line: string): Promise<Reply> {
   return await orderOf(word).run(session, rest);
 }
 
-/** By its name, another one, or as much of it as no other has. @throws Error that says what there is */
+/** Finds a command by name, alias or unique prefix. @throws Error with a suggestion */
 export function orderOf(word: string): Order {
   const exact = ORDERS.find(({ name, aliases = [] }) => name === word || aliases.includes(word));
   if (exact !== undefined) return exact;
@@ -20,13 +20,13 @@ export function orderOf(word: string): Order {
   const [only, another] = begun;
   if (only !== undefined && another === undefined) return only;
   if (another !== undefined)
-    throw new Error(`"${word}" may be ${begun.map(({ name }) => name).join(" or ")}`);
+    throw new Error(`"${word}" is ambiguous: ${begun.map(({ name }) => name).join(" or ")}`);
   const near = nearestOf(
     word,
     ORDERS.map(({ name }) => name),
   );
   throw new Error(
-    `there is no "${word}"; ${near === null ? "help says what there is" : `did you mean ${near}?`}`,
+    `unknown command "${word}"; ${near === null ? 'type "help" for a list' : `did you mean ${near}?`}`,
   );
 }
 
@@ -36,24 +36,24 @@ function helpReply(word: string): Reply {
   const json = orders.map(({ name, aliases = [], usage, text }) => ({ name, aliases, usage, text }));
   if (word !== "") {
     const [{ aliases = [] } = { aliases: [] }] = orders;
-    return { json, lines: [...lines, ...(aliases.length === 0 ? [] : [`also: ${aliases.join(", ")}`])] };
+    return { json, lines: [...lines, ...(aliases.length === 0 ? [] : [`aliases: ${aliases.join(", ")}`])] };
   }
   return {
     json,
     lines: [
       ...lines,
       "",
-      "WHAT       words that an event's line has, task NAME, agent NAME, framework NAME, and: if CONDITION",
-      "CONDITION  tasks.running >= 3 && leader == m1; of some: tasks[framework == pi].failed > 0",
-      `MOMENT     ${MOMENTS}`,
-      "An empty line says step, back, continue and reverse again. Ctrl-C stops a search, Ctrl-D leaves.",
+      "FILTER     terms that an event must contain, task NAME, agent NAME, framework NAME, optionally followed by: if CONDITION",
+      "CONDITION  an expression, such as: tasks.running >= 3 && leader == m1, or: tasks[framework == pi].failed > 0",
+      `POSITION   ${MOMENTS}`,
+      "An empty line repeats step, back, continue or reverse. Ctrl-C cancels a search. Ctrl-D exits.",
     ],
   };
 }
 
 const KINDS = ["task", "agent", "framework"];
 
-/** As readline wants it: what may stand for the last word, and that word. */
+/** Returns the completions and the word being completed, as readline expects them. */
 export async function completionsOf(session: Session, line: string): Promise<readonly [string[], string]> {
   const word = /"[^"]*$|[\w.:-]*$/.exec(line)?.[0] ?? "";
   const before = line.slice(0, line.length - word.length);
@@ -66,7 +66,7 @@ export async function completionsOf(session: Session, line: string): Promise<rea
   ];
 }
 
-/** Readline writes what it completes as it is: names that a terminal would obey are for typing. */
+/** Readline prints completions unescaped, so names with control characters are not offered. */
 function isPlain(name: string): boolean {
   return visible(name) === name;
 }

@@ -1,4 +1,4 @@
-// `tepui debug`: the debugger for a cluster's log. One order on the command line, or many at its prompt.
+// `tepui debug`: a debugger for the event log. Runs one command from its arguments, or starts a prompt.
 import { setImmediate as turn } from "node:timers/promises";
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
@@ -11,8 +11,12 @@ import { type Setting, withSettings } from "./settings.ts";
 import { print, printJson, printOver } from "./terminal.ts";
 
 const settings: readonly Setting[] = [
-  { flags: "--at <moment>", description: "where to begin, as for goto", defaultText: "the log's end" },
-  { flags: "--json", description: "each answer as one JSON object" },
+  {
+    flags: "--at <position>",
+    description: "log position to start at, in the same form as for goto",
+    defaultText: "the end of the log",
+  },
+  { flags: "--json", description: "print each result as a JSON object" },
 ];
 
 interface DebugFlags {
@@ -22,28 +26,30 @@ interface DebugFlags {
 
 export function debugCommand(): Command {
   const command = new Command("debug")
-    .description("go back and forth through a cluster's log, to what broke something, and why it did")
+    .description(
+      "Step forward and backward through a cluster's event log to find out when and why something went wrong.",
+    )
     .argument(
       "<data-dir-or-file>",
-      "a master's data directory, running or not, or a file by tepui log export",
+      "data directory of a running or stopped master, or a file from tepui log export",
     )
     .argument(
-      "[order...]",
-      "one order; without any they are read from the terminal, or from a pipe, a line each",
+      "[command...]",
+      "debugger command to run; without one, commands are read from standard input, one per line",
     )
-    .addHelpText("after", `\nOrders:\n${ORDER_HELP}`);
+    .addHelpText("after", `\nDebugger commands:\n${ORDER_HELP}`);
   return withSettings(command, settings).action(debug);
 }
 
 async function debug(source: string, words: readonly string[], flags: DebugFlags): Promise<void> {
-  const patience: Patience = { isOver: false };
+  const patience: Patience = { isCanceled: false };
   const history = await openRecorded(source, {
     onProgress: (index) => {
       if (process.stderr.isTTY) printOver(process.stderr, `reading the log: entry ${index}`);
     },
     async pause() {
       await turn();
-      if (patience.isOver) throw new Error("interrupted");
+      if (patience.isCanceled) throw new Error("interrupted");
     },
   });
   if (process.stderr.isTTY) printOver(process.stderr, "");

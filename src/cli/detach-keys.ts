@@ -1,11 +1,13 @@
-// The keys by which somebody leaves a terminal without ending what runs in it, in docker's words: `ctrl-p,ctrl-q`.
+// The key sequence that detaches from a task without stopping it, in Docker's syntax: `ctrl-p,ctrl-q`.
 import { pushAll } from "../kernel/lists.ts";
 
-/** @throws Error that says how they are written */
+/** @throws Error if the syntax is invalid */
 export function readKeys(text: string): Uint8Array {
   const keys = text.split(",").map((word) => keyCalled(word.trim().toLowerCase()));
   if (keys.includes(null))
-    throw new Error('they are written as "ctrl-p,ctrl-q": each ctrl- and a letter, or a character');
+    throw new Error(
+      'expected a key sequence such as "ctrl-p,ctrl-q", in which each key is a character or ctrl-<letter>',
+    );
   return Uint8Array.from(keys.flatMap((key) => key ?? []));
 }
 
@@ -15,7 +17,7 @@ function keyCalled(word: string): number | null {
   return /^[!-~]$/.test(word) ? word.charCodeAt(0) : null;
 }
 
-/** Looks for them in what is typed. */
+/** Detects the detach sequence in terminal input. */
 export class KeyWatch {
   readonly #keys: Uint8Array;
   #seen = 0;
@@ -24,7 +26,7 @@ export class KeyWatch {
     this.#keys = keys;
   }
 
-  /** @returns what is to go on: the first keys of the way out are held back until it is clear that they are not it */
+  /** @returns the input to forward. A prefix of the sequence is held back until the next key rules out a match. */
   take(typed: Uint8Array): { readonly rest: Uint8Array; readonly isLeaving: boolean } {
     const rest: number[] = [];
     for (const key of typed) {

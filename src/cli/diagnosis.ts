@@ -8,8 +8,8 @@ const STDERR_BYTES_MAX = 2_048;
 const STDERR_LINES_MAX = 5;
 
 /**
- * Empty if the masters are too old or deny the request: commands then show everything else.
- * @param query `search` names a service or a job; without it, all services that have a cause
+ * Returns an empty list if the masters are too old or deny the request, so that commands can still print the rest.
+ * @param query `search` names a service or a job; without it, all services with a problem are returned
  */
 export async function fetchDiagnoses(
   masters: readonly string[],
@@ -47,7 +47,8 @@ export async function linesWithStderr(
 async function stderrOf(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
   const tasks = await clusterTasks({ masters, deadlineMs: performance.now() });
   const task = tasks.find(({ id }) => id === taskId);
-  if (task === undefined || task.agent.address === null) throw new Error("the task or its agent is gone");
+  if (task === undefined || task.agent.address === null)
+    throw new Error("the task or its agent no longer exists");
   const sandbox = { agent: task.agent.address, path: task.sandbox };
   const size = await sizeOf(sandbox, "stderr");
   if (size === 0) return [];

@@ -1,4 +1,4 @@
-// `tepui exec`: a command in the container of a running task, with the habits of docker's.
+// `tepui exec`: runs a command in a task's container, like `docker exec`.
 import { Command, InvalidArgumentError } from "commander";
 import type { CommandInfo } from "../contract/types.ts";
 import { EXIT, shellCodeOfStatus } from "../host/exit-codes.ts";
@@ -19,39 +19,39 @@ export interface SessionFlags {
 type ExecFlags = SessionFlags & OperatorFlags & { readonly workdir?: string };
 
 export const sessionSettings: readonly Setting[] = [
-  { flags: "-i, --interactive", description: "pass on what you type, or what is piped in" },
-  { flags: "-t, --tty", description: "with a terminal, as shells and editors want one" },
+  { flags: "-i, --interactive", description: "forward standard input" },
+  { flags: "-t, --tty", description: "allocate a pseudo-terminal" },
 ];
 
 export function execCommand(): Command {
   const command = new Command("exec")
-    .description("run a command in the container of a running task")
-    .argument("<task>", "its id, its name, or a part of one that no other task has")
-    .argument("<command...>", "the program and its arguments")
+    .description("Run a command in the container of a running task.")
+    .argument("<task>", "task ID or name, or a unique part of either")
+    .argument("<command...>", "program and its arguments")
     .passThroughOptions();
   return withSettings(command, [
     ...sessionSettings,
     {
       flags: "-e, --env <name=value>",
-      description: "a variable beside those of the container; again for more",
+      description: "set an additional environment variable; repeatable",
       parse: variable,
     },
-    { flags: "-u, --user <name>", description: "as this user of the container" },
-    { flags: "-w, --workdir <path>", description: "in this folder; the container needs sh for that" },
+    { flags: "-u, --user <name>", description: "user to run as in the container" },
+    { flags: "-w, --workdir <path>", description: "working directory; requires sh in the container" },
     ...operatorSettings.filter(({ flags }) => flags !== "--json"),
   ]).action(exec);
 }
 
 function variable(text: string, before: unknown): readonly string[] {
-  if (!/^[^=]+=/.test(text)) throw new InvalidArgumentError("a name, = and a value.");
+  if (!/^[^=]+=/.test(text)) throw new InvalidArgumentError("It must be NAME=value.");
   return [...(Array.isArray(before) ? before : []), text];
 }
 
 async function exec(which: string, words: readonly string[], flags: ExecFlags): Promise<void> {
   const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
-  if (task.isOver) throw new Error(`${task.id} does not run any more: it is ${task.state}`);
-  if (task.agent.address === null) throw new Error(`the agent of ${task.id} is not there`);
-  if (task.containers.length === 0) throw new Error(`${task.id} has no container yet: it is ${task.state}`);
+  if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
+  if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);
+  if (task.containers.length === 0) throw new Error(`task ${task.id} has no container yet (${task.state})`);
   const variables = (flags.env ?? []).map((pair) => {
     const end = pair.indexOf("=");
     return { name: pair.slice(0, end), value: pair.slice(end + 1) };
@@ -73,7 +73,7 @@ export function sessionCommand(words: readonly string[]): CommandInfo {
   return { shell: false, value: words[0] ?? "", arguments: words };
 }
 
-/** Joins it with the streams of this process. @returns the exit code, as a shell would have it */
+/** Runs a command in the container, connected to this process's standard streams. @returns the shell-style exit code */
 export async function runInTerminal(
   agent: string,
   container: readonly string[],

@@ -1,4 +1,5 @@
-// The services' API reports a disabled feature in Marathon's words, which name a flag of Marathon. The CLI names Tepui's.
+// The services API reports a disabled feature with Marathon's message, which names a Marathon flag. The CLI substitutes
+// Tepui's flag.
 
 const MARATHON_HINT = /Enable with --enable_features (\w+)\)/;
 

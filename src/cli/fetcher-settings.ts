@@ -1,4 +1,4 @@
-// Settings of `tepui agent` for the files that tasks ask for; the names are Mesos'.
+// Settings of the agent's fetcher cache. The flags have the same names as in Mesos.
 import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import { InvalidArgumentError } from "commander";
@@ -8,14 +8,14 @@ import type { Setting } from "./settings.ts";
 export const fetcherSettings: readonly Setting[] = [
   {
     flags: "--fetcher-cache-size <size>",
-    description: 'most that is kept of files which tasks ask for with "cache", such as 500MB',
+    description: 'maximum size of the cache for URIs that set "cache", such as 500MB',
     default: "2GB",
     parse: sizeText,
   },
   {
     flags: "--fetcher-cache-dir <path>",
-    description: "where they are kept: a folder of each agent's own is made in it, and emptied at its start",
-    defaultText: "in --work-dir",
+    description: "directory for the cache; each agent creates its own subdirectory and empties it at startup",
+    defaultText: "inside --work-dir",
   },
 ];
 
@@ -30,7 +30,7 @@ export interface FetcherCache {
   readonly bytesMax: number;
 }
 
-/** Agents of one machine may be told the same folder. */
+/** Agents on one host may share `--fetcher-cache-dir`, so each gets its own subdirectory. */
 export function fetcherCacheOf({ workDir, fetcherCacheSize, fetcherCacheDir }: FetcherFlags): FetcherCache {
   const own = createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12);
   const folder =

@@ -1,5 +1,5 @@
-// `tepui frameworks`: the frameworks of a cluster, and ending one that nobody else ends: its scheduler is gone for good, or
-// was started again without its id.
+// `tepui frameworks`: lists frameworks, and tears down an abandoned framework, for example after its scheduler lost its
+// ID.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { isAgreed } from "./agreement.ts";
@@ -12,10 +12,10 @@ import { type Line, print, printJson } from "./terminal.ts";
 import { watched, watchSetting } from "./watch.ts";
 
 const LOOK = "tepui frameworks list";
-/** Tasks that are named before they are ended. */
+/** The most tasks to list in the confirmation prompt. */
 const TASKS_SHOWN_MAX = 10;
 
-/** What of a framework in the answer of `/state` is looked at. */
+/** The fields of a framework in the `/state` response that this command reads. */
 export interface FrameworkRow {
   readonly id: string;
   readonly name: string;
@@ -38,21 +38,21 @@ interface TeardownFlags extends OperatorFlags {
 }
 
 export function frameworksCommand(): Command {
-  const command = new Command("frameworks").description("show frameworks, and end one with all its tasks");
+  const command = new Command("frameworks").description("list and tear down frameworks");
   withSettings(
     command
       .command("list")
-      .description("frameworks, whether their schedulers are connected, and how many tasks they have")
+      .description("list frameworks with their connection state and number of tasks")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
     command
       .command("teardown")
-      .description("kill all tasks of a framework and forget it; its scheduler cannot come back under its id")
-      .argument("<framework>", "its id, or its name if no other framework has it")
+      .description("remove a framework and kill all its tasks; its ID cannot be used again")
+      .argument("<framework>", "framework ID, or a unique name")
       .action(teardown),
-    [{ flags: "--yes", description: "do it without asking" }, ...operatorSettings],
+    [{ flags: "--yes", description: "do not ask for confirmation" }, ...operatorSettings],
   );
   return command;
 }
@@ -60,7 +60,7 @@ export function frameworksCommand(): Command {
 async function list(flags: OperatorFlags): Promise<void> {
   const { frameworks } = await frameworksState(flags);
   if (flags.json === true) printJson(frameworks);
-  else print(frameworks.length === 0 ? "No framework is subscribed." : frameworksTable(frameworks));
+  else print(frameworks.length === 0 ? "No frameworks are subscribed." : frameworksTable(frameworks));
 }
 
 export function frameworksTable(frameworks: readonly FrameworkRow[]): readonly Line[] {
@@ -68,7 +68,7 @@ export function frameworksTable(frameworks: readonly FrameworkRow[]): readonly L
     framework.id,
     framework.name,
     (framework.roles ?? [framework.role ?? "*"]).join(","),
-    framework.connected ? "connected" : "away",
+    framework.connected ? "connected" : "disconnected",
     `${new Date(framework.registered_time * 1_000).toISOString().slice(0, 19)}Z`,
     String(tasksOf(framework).length),
   ]);
@@ -85,10 +85,10 @@ async function teardown(which: string, flags: TeardownFlags): Promise<void> {
   }
   await end(framework, flags);
   if (flags.json === true) await list(flags);
-  else print("It is gone, and its tasks are told to end.");
+  else print("The framework was removed. Its tasks are being killed.");
 }
 
-/** @throws Error that names the choice if it may mean several, or says that it means none */
+/** Finds a framework by ID, then by name. @throws Error if no framework matches, or several do */
 export function frameworkCalled(
   which: string,
   { frameworks, completed_frameworks }: FrameworksState,
@@ -100,14 +100,14 @@ export function frameworkCalled(
   if (first !== undefined) {
     const choice = named.map(
       ({ id, connected, ...rest }) =>
-        `${id} (${connected ? "connected" : "away"}, ${tasksText(tasksOf(rest).length)})`,
+        `${id} (${connected ? "connected" : "disconnected"}, ${tasksText(tasksOf(rest).length)})`,
     );
-    throw new Error(
-      `${named.length} frameworks are called "${which}": say which by its id: ${choice.join(", ")}`,
-    );
+    throw new Error(`"${which}" matches ${named.length} frameworks; use an ID: ${choice.join(", ")}`);
   }
   const isOver = completed_frameworks.some(({ id, name }) => id === which || name === which);
-  throw new Error(isOver ? `"${which}" has ended already` : `no framework is called "${which}"; see ${LOOK}`);
+  throw new Error(
+    isOver ? `framework "${which}" has already been removed` : `framework "${which}" not found; see ${LOOK}`,
+  );
 }
 
 function whatEnds(framework: FrameworkRow): string {
@@ -117,9 +117,9 @@ function whatEnds(framework: FrameworkRow): string {
   const more = tasks.length - names.length;
   const listed = tasks.length === 0 ? "" : `: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
   const scheduler = connected
-    ? "Its scheduler is connected and will be sent away."
-    : "Its scheduler is away.";
-  return `This ends framework "${name}" (${id}) and its ${tasksText(tasks.length)}${listed}. ${scheduler}`;
+    ? "Its scheduler is connected and will be disconnected."
+    : "Its scheduler is not connected.";
+  return `This removes framework "${name}" (${id}) and kills its ${tasksText(tasks.length)}${listed}. ${scheduler}`;
 }
 
 function tasksText(count: number): string {
@@ -130,7 +130,7 @@ function tasksOf({ tasks, unreachable_tasks }: Pick<FrameworkRow, "tasks" | "unr
   return [...tasks, ...unreachable_tasks];
 }
 
-/** Said again after a leader was lost it may find the framework gone, which is what was asked for. */
+/** A retry after a leader change may find the framework already removed, which counts as success. */
 async function end({ id }: FrameworkRow, flags: OperatorFlags): Promise<void> {
   const call = { type: "TEARDOWN", teardown: { framework_id: { value: id } } };
   try {

@@ -14,7 +14,7 @@ import { messageOf } from "./setting-values.ts";
 const ID = "/ingress";
 const PRINCIPAL = "tepui-ingress";
 const SECRET = "ingress/token";
-/** Names the token by its id, so that a new token restarts the instances. */
+/** Holds the token's ID, so that a new token restarts the instances. */
 const TOKEN_LABEL = "TEPUI_INGRESS_TOKEN_ID";
 const TOKENS_PATH = "/tepui/v1/tokens";
 const LEADER_TIMEOUT_SECONDS = 10;
@@ -47,7 +47,7 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
 
 /** Whether the cluster rejects a client without a credential. */
 async function isSecured({ master, services }: ServiceFlags): Promise<boolean> {
-  // A request of this process would present the certificate.
+  // Any probe from this process would present the client certificate, so assume that the cluster is secured.
   if (trustFromEnvironment()?.cert !== undefined) return true;
   const paths =
     services?.map((address) => `${address}/v2/apps`) ?? master.map((address) => `${address}/tepui/v1/status`);
@@ -62,7 +62,7 @@ async function storeNewToken(client: ServicesClient, flags: OperatorFlags): Prom
   const body = { principal: PRINCIPAL, role: "viewer", seconds: null };
   const response = await sendToLeader(clusterTarget(flags), "POST", TOKENS_PATH, body).catch(
     (error: unknown) => {
-      throw new Error(`cannot create a token for the ingress, which takes an admin: ${messageOf(error)}`);
+      throw new Error(`cannot create a token for the ingress (requires the admin role): ${messageOf(error)}`);
     },
   );
   const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };

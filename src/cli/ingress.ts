@@ -1,4 +1,5 @@
-// `tepui ingress`: ports that lead from this machine, or from every agent, to healthy instances of services wherever they run.
+// `tepui ingress`: a load balancer that forwards ports on this host, or on every agent, to the healthy instances of
+// services.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { Ingress } from "../frameworks/services/ingress/ingress.ts";
@@ -18,11 +19,12 @@ import { untilStopped } from "./stopping.ts";
 const settings: readonly Setting[] = [
   {
     flags: "--everywhere",
-    description: "run it on every agent, as the service ingress; Tepui has to be at the same place there",
+    description:
+      "deploy the ingress on every agent as the service /ingress; Tepui must be installed at the same path there",
   },
   {
     flags: "--listen <host>",
-    description: "address on which the ports are opened",
+    description: "address to listen on",
     default: "0.0.0.0",
     parse: parseHost,
   },
@@ -39,7 +41,7 @@ interface IngressFlags extends ServiceFlags {
 
 export function ingressCommand(): Command {
   const command = new Command("ingress").description(
-    "open the ports of services that were run with --ingress, and pass on to healthy instances",
+    "Run a load balancer that listens on the ports of services deployed with --ingress and forwards connections to healthy instances.",
   );
   return withSettings(command, settings).action(run);
 }
@@ -64,9 +66,9 @@ async function run(flags: IngressFlags): Promise<void> {
         await sleep(INGRESS_LOOK_MS);
       }
     } catch (error) {
-      // Without a valid credential it would seem to run and never open a port.
+      // Without a valid credential, the ingress would appear to run but never open a port.
       if (error instanceof AccessDeniedError && !hasRoutes) throw error;
-      // What is open leads where it led.
+      // The open ports keep their last known backends.
       tracer.warn("ingress.no-services", { error: messageOf(error) });
       await sleep(INGRESS_LOOK_MS);
     }

@@ -1,4 +1,4 @@
-// `tepui agents invite`: what a new machine's agent joins the cluster with.
+// `tepui agents invite`: creates the invitation with which a new agent joins the cluster.
 
 import { invitationText } from "../host/tls/invitation.ts";
 import { digestOf } from "../host/tls/join.ts";
@@ -18,7 +18,7 @@ export interface InviteFlags extends OperatorFlags {
 export const inviteSettings: readonly Setting[] = [
   {
     flags: "--hours <number>",
-    description: "how long agents can join with it; those that have joined stay",
+    description: "how long the invitation is valid; agents that have already joined are not affected",
     default: 24,
     parse: wholeNumber(1, HOURS_MAX),
   },

@@ -1,4 +1,4 @@
-// Settings of `tepui agent` for devices and filters of containers; the names are Mesos' where it has them.
+// Agent settings for seccomp and device access. The flags have the same names as in Mesos, where Mesos has them.
 import { resolve } from "node:path";
 import { DEFAULT_CDI_FOLDERS, type Isolation, parseAllowedDevices } from "../host/container-isolation.ts";
 import { checked, type Setting } from "./settings.ts";
@@ -6,25 +6,25 @@ import { checked, type Setting } from "./settings.ts";
 export const isolationSettings: readonly Setting[] = [
   {
     flags: "--seccomp-config-dir <path>",
-    description: "folder with seccomp profiles that tasks may name, in docker's form",
+    description: "directory of Docker-format seccomp profiles that tasks can select",
   },
   {
     flags: "--seccomp-profile-name <name>",
-    description: "profile there for containers that name none, or unconfined",
-    defaultText: "a common one, built in",
+    description: 'profile in that directory for containers that select none, or "unconfined"',
+    defaultText: "a built-in profile",
   },
   {
     flags: "--allowed-devices <json>",
-    description: "devices that every container has, as Mesos' flag has them",
-    defaultText: "the usual ones",
+    description: "devices that every container may access, in the format of Mesos' --allowed_devices",
+    defaultText: "the standard devices",
     file: "json",
     parse: (text) => checked(text, parseAllowedDevices),
   },
   {
     flags: "--cdi-spec-dirs <paths>",
     description:
-      "folders with files of the Container Device Interface; if given, the GPUs in them are offered as gpus",
-    defaultText: `${DEFAULT_CDI_FOLDERS.join(",")}, without offering any`,
+      "directories of Container Device Interface specs; if set, their GPUs are offered as the gpus resource",
+    defaultText: `${DEFAULT_CDI_FOLDERS.join(",")}, with no GPUs offered`,
     separator: ",",
   },
 ];

@@ -1,4 +1,5 @@
-// `tepui job apply`: jobs out of files, Metronome's, Chronos' and our own. What is wrong is said before anything is sent.
+// `tepui job apply`: creates or updates jobs from Tepui, Metronome or Chronos files. All jobs are validated before any
+// is sent.
 import type { Command } from "commander";
 import { showDefinition, showSchedule } from "../frameworks/jobs/api/show.ts";
 import { readChronosJob } from "../frameworks/jobs/definitions/chronos.ts";
@@ -19,7 +20,7 @@ interface ApplyFlags extends ServiceFlags {
 
 interface WantedJob {
   readonly definition: JobDefinition;
-  /** As it is sent: Chronos' jobs go by its own path. */
+  /** The request body. Chronos jobs are sent to the Chronos endpoints. */
   readonly body: Fields;
   readonly chronos: "iso8601" | "dependency" | undefined;
 }
@@ -27,10 +28,10 @@ interface WantedJob {
 export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
-    .description("define jobs as files say it, in JSON or YAML; Metronome's and Chronos' files are taken too")
-    .argument("<file...>", "a file, or - for standard input");
+    .description("create or update jobs from JSON or YAML files, including Metronome and Chronos files")
+    .argument("<file...>", "job file, or - for standard input");
   withSettings(command, [
-    { flags: "--dry-run", description: "say what would change, and change nothing" },
+    { flags: "--dry-run", description: "print the changes without applying them" },
     ...serviceSettings,
     jsonSetting,
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
@@ -42,7 +43,7 @@ export function addApply(parent: Command): void {
   });
 }
 
-/** @throws Error that says all that is wrong with it */
+/** @throws Error that lists all validation errors */
 function wantedJob(body: Fields, place: string): WantedJob {
   if (body.id === undefined && body.name !== undefined) {
     const isDependent = Array.isArray(body.parents) && body.parents.length > 0;
@@ -78,7 +79,9 @@ async function applyJobs(wanted: readonly WantedJob[], flags: ApplyFlags): Promi
   print([...lines, ...nextRuns]);
 }
 
-/** An interval without a start has begun when its job was first defined: applied again, it does not begin anew. */
+/**
+ * An interval without a start time starts when its job is first defined. Applying the job again preserves that start.
+ */
 export function goingOn(job: WantedJob, before: Fields | undefined): WantedJob {
   const known = (before?.schedules ?? []) as readonly Schedule[];
   const schedules = job.definition.schedules.map((schedule) => {
@@ -104,7 +107,7 @@ async function send(client: ServicesClient, { body, chronos }: WantedJob, isTher
   else await client.send("POST", `/v1/scheduler/${chronos}`, body);
 }
 
-/** Of what is new the fields are those of its run. Undefined if nothing changes. */
+/** Undefined if nothing changes. For a new job, the change lists the fields of its `run`. */
 export function changeOf(definition: JobDefinition, before: Fields | undefined): SpecChange | undefined {
   const after = plain(showDefinition(definition));
   const { id } = definition;
@@ -116,7 +119,7 @@ export function changeOf(definition: JobDefinition, before: Fields | undefined):
   return fields.length === 0 ? undefined : { id, kind: "changed", fields };
 }
 
-/** `3 tasks of ./report.sh, by 0 3 * * * (UTC)` */
+/** For example `3 tasks of ./report.sh, on schedule 0 3 * * * (UTC)`. */
 export function summaryOf({ dependencies, run, schedules }: JobDefinition): string {
   const { args = [], cmd, docker, instances, ucr } = run;
   const words = args.length === 0 ? undefined : args.join(" ");
@@ -126,14 +129,14 @@ export function summaryOf({ dependencies, run, schedules }: JobDefinition): stri
   );
   const parents = dependencies.map(({ id }) => id);
   const when = [
-    ...(times.length === 0 ? [] : [`by ${times.join(", ")}`]),
+    ...(times.length === 0 ? [] : [`on schedule ${times.join(", ")}`]),
     ...(parents.length === 0 ? [] : [`after ${parents.join(", ")}`]),
   ];
   const tasks = instances === 1 ? "1 task" : `${instances} tasks`;
-  return `${tasks} of ${what}, ${when.length === 0 ? "when it is asked for" : when.join(", ")}`;
+  return `${tasks} of ${what}, ${when.length === 0 ? "on demand" : when.join(", ")}`;
 }
 
-/** A job as it is shown, without what is no part of its definition. */
+/** Strips the status fields from a job, leaving its definition. */
 function plain(job: object): Fields {
   const { activeRuns: _, history: __, ...definition } = JSON.parse(JSON.stringify(job)) as Fields;
   const schedules = (definition.schedules as readonly Fields[]).map(
@@ -143,6 +146,6 @@ function plain(job: object): Fields {
 }
 
 function doneLines(changes: readonly SpecChange[]): readonly string[] {
-  if (changes.length === 0) return ["nothing changes"];
-  return changes.map(({ id, kind }) => `${id} is ${kind === "new" ? "there" : "changed"}`);
+  if (changes.length === 0) return ["no changes"];
+  return changes.map(({ id, kind }) => `${id} ${kind === "new" ? "created" : "updated"}`);
 }

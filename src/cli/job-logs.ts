@@ -1,4 +1,4 @@
-// `tepui job logs`: what the tasks of a run have written, also after its end.
+// `tepui job logs`: prints the output of the tasks of an active or finished run.
 import type { Command } from "commander";
 import { nameOfTask } from "../frameworks/jobs/core/turn.ts";
 import { FRAMEWORK, jobCalled } from "./client/jobs.ts";
@@ -16,12 +16,12 @@ export function addLogs(parent: Command): void {
   withSettings(
     parent
       .command("logs")
-      .description("show what the newest run of a job has written, also after its end")
-      .argument("<name>", "as tepui job ls names it")
+      .description("print the output of a job's latest run, whether active or finished")
+      .argument("<name>", "job name")
       .action(logs),
     [
-      { flags: "--run <id>", description: "that run, as tepui job runs names it" },
-      { flags: "-f, --follow", description: "go on with what its tasks write, until Ctrl-C" },
+      { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
+      { flags: "-f, --follow", description: "keep printing new output until Ctrl-C" },
       tailSetting,
       ...serviceSettings,
     ],
@@ -31,11 +31,11 @@ export function addLogs(parent: Command): void {
 async function logs(name: string, flags: RunLogsFlags): Promise<void> {
   const { run } = flags;
   await jobCalled(await servicesClient(flags), name);
-  const nobody = `no task of ${run ?? name} is known any more; see tepui job runs ${name}`;
+  const nobody = `no tasks found for ${run ?? name}; see tepui job runs ${name}`;
   await copyLogs((tasks) => tasksOfRun(name, run, tasks), nobody, flags);
 }
 
-/** Of the newest run if none is named, by their index; all attempts. */
+/** All attempts of a run's tasks, sorted by index. Defaults to the latest run. */
 export function tasksOfRun(
   job: string,
   run: string | undefined,

@@ -1,4 +1,4 @@
-// `tepui job ls`, `show` and `runs`: which jobs there are, and how their runs went.
+// `tepui job ls`, `show` and `runs`: jobs and the results of their runs.
 import type { Command } from "commander";
 import {
   allJobs,
@@ -23,24 +23,24 @@ export function addLooks(parent: Command): void {
   withSettings(
     parent
       .command("ls")
-      .description("the jobs, when they run next, and how their runs went")
-      .argument("[word]", "only those with this in their name")
+      .description("list jobs with their next run and past results")
+      .argument("[word]", "list only jobs whose name contains this text")
       .action(watched(list)),
     settings,
   );
   withSettings(
     parent
       .command("show")
-      .description("one job: what it runs, when, and its newest runs")
-      .argument("<name>", "as tepui job ls names it")
+      .description("show a job's command, schedules and latest runs")
+      .argument("<name>", "job name")
       .action(watched(show)),
     settings,
   );
   withSettings(
     parent
       .command("runs")
-      .description("the runs of a job, the newest first, with why they failed")
-      .argument("<name>", "as tepui job ls names it")
+      .description("list a job's runs, newest first, with the reasons for failures")
+      .argument("<name>", "job name")
       .action(watched(listRuns)),
     settings,
   );
@@ -48,12 +48,13 @@ export function addLooks(parent: Command): void {
 
 async function list(word: string | undefined, flags: ServiceFlags): Promise<void> {
   const jobs = await allJobs(await servicesClient(flags));
-  // Chronos' jobs may have capitals.
+  // Chronos job names may contain uppercase letters.
   const wanted = word?.toLowerCase() ?? "";
   const shown = jobs.filter(({ id }) => id.toLowerCase().includes(wanted));
   if (flags.json === true) printJson(shown);
   else if (shown.length > 0) print(jobsTable(shown));
-  else print(word === undefined ? "There are no jobs; begin with tepui job run." : "None is called so.");
+  else
+    print(word === undefined ? "No jobs are defined. Create one with tepui job run." : "No matching jobs.");
 }
 
 function jobsTable(jobs: readonly JobShown[]): readonly Line[] {
@@ -65,7 +66,7 @@ function jobsTable(jobs: readonly JobShown[]): readonly Line[] {
     nextOf(job),
     whatRuns(job),
   ]);
-  return table(["NAME", "RUN", "SUCCEEDED", "FAILED", "NEXT (UTC)", "RUNS"], rows);
+  return table(["NAME", "ACTIVE", "SUCCEEDED", "FAILED", "NEXT (UTC)", "COMMAND"], rows);
 }
 
 function nextOf({ dependencies = [], schedules }: JobShown): string {
@@ -85,14 +86,16 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     schedule.id,
     timesOf(schedule),
     schedule.timezone,
-    schedule.enabled ? shortTime(schedule.nextRunAt) || "never again" : "switched off",
+    schedule.enabled ? shortTime(schedule.nextRunAt) || "never" : "disabled",
   ]);
   const isWaiting = job.activeRuns?.some(({ status }) => status === "INITIAL") === true;
   const reason = isWaiting ? await causesLine(flags.master, "job", job.id) : undefined;
   print([
     ...jobsTable([job]),
-    ...(reason === undefined ? [] : ["", `waits: ${reason}`]),
-    ...(schedules.length === 0 ? [] : ["", ...table(["SCHEDULE", "TIMES", "ZONE", "NEXT (UTC)"], schedules)]),
+    ...(reason === undefined ? [] : ["", `waiting: ${reason}`]),
+    ...(schedules.length === 0
+      ? []
+      : ["", ...table(["SCHEDULE", "EXPRESSION", "TIME ZONE", "NEXT (UTC)"], schedules)]),
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
     ...runsOf(job),
   ]);
@@ -107,7 +110,7 @@ async function listRuns(name: string, flags: ServiceFlags): Promise<void> {
   const { activeRuns = [], history } = job;
   if (flags.json === true) return printJson({ activeRuns, history });
   const [, ...lines] = runsOf(job);
-  print(lines.length === 0 ? `${name} has not run yet; tepui job run --name ${name} starts it` : lines);
+  print(lines.length === 0 ? `${name} has not run yet; start it with tepui job run --name ${name}` : lines);
 }
 
 function runsOf({ activeRuns = [], history }: JobShown): readonly Line[] {
@@ -123,7 +126,7 @@ function runsOf({ activeRuns = [], history }: JobShown): readonly Line[] {
   const rows = [...activeRuns.map(activeRow), ...ended].sort(([, , a = ""], [, , b = ""]) =>
     a < b ? 1 : -1,
   );
-  return rows.length === 0 ? [] : ["", ...table(["RUN", "STATE", "MADE (UTC)", "ENDED", ""], rows)];
+  return rows.length === 0 ? [] : ["", ...table(["RUN", "STATE", "CREATED (UTC)", "FINISHED", ""], rows)];
 }
 
 function activeRow(run: RunShown): readonly string[] {
@@ -132,12 +135,12 @@ function activeRow(run: RunShown): readonly string[] {
 
 export function stateWords({ status, tasks }: Pick<RunShown, "status" | "tasks">): string {
   const words = {
-    INITIAL: "waits",
-    STARTING: "starts",
-    ACTIVE: "runs",
+    INITIAL: "waiting",
+    STARTING: "starting",
+    ACTIVE: "running",
     SUCCESS: "succeeded",
     FAILED: "failed",
   };
   const over = tasks.filter((task) => task.status === "TASK_FINISHED").length;
-  return tasks.length > 1 && status === "ACTIVE" ? `runs, ${over} tasks done` : words[status];
+  return tasks.length > 1 && status === "ACTIVE" ? `running, ${over} tasks finished` : words[status];
 }

@@ -18,7 +18,7 @@ export function nextRunLines(schedules: readonly Schedule[], nowMs: number): rea
     });
 }
 
-/** The same for schedules in the API's form. */
+/** Like `nextRunLines`, for schedules from an API response. */
 export function nextRunLinesOfResponse(schedules: readonly unknown[], nowMs: number): readonly string[] {
   const read = schedules.map((schedule) => readSchedule(schedule));
   return nextRunLines(

@@ -18,18 +18,18 @@ export function addOrders(parent: Command): void {
   withSettings(
     parent
       .command("stop")
-      .description("end the runs of a job that are under way, and wait until they have; its schedules go on")
-      .argument("<name>", "as tepui job ls names it")
+      .description("stop a job's active runs and wait for them to exit; its schedules stay enabled")
+      .argument("<name>", "job name")
       .action(stop),
-    [{ flags: "--run <id>", description: "only this one, as tepui job runs names it" }, ...serviceSettings],
+    [{ flags: "--run <id>", description: "stop only this run (see tepui job runs)" }, ...serviceSettings],
   );
   withSettings(
     parent
       .command("rm")
-      .description("remove jobs, with their schedules and what is known of their runs")
-      .argument("<name...>", "as tepui job ls names them")
+      .description("delete jobs with their schedules and run history")
+      .argument("<name...>", "job names")
       .action(removeAll),
-    [{ flags: "--force", description: "end runs that are under way" }, ...serviceSettings],
+    [{ flags: "--force", description: "also stop active runs" }, ...serviceSettings],
   );
 }
 
@@ -46,8 +46,8 @@ async function stop(name: string, flags: StopFlags): Promise<void> {
 function runsMeant({ id: name, activeRuns = [] }: JobShown, only: string | undefined): readonly string[] {
   const ids = activeRuns.map(({ id }) => id);
   if (only !== undefined && !ids.includes(only))
-    throw new NotFoundError(`no run ${only} of ${name} is under way; see tepui job runs ${name}`);
-  if (ids.length === 0) throw new NotFoundError(`no run of ${name} is under way`);
+    throw new NotFoundError(`job ${name} has no active run ${only}; see tepui job runs ${name}`);
+  if (ids.length === 0) throw new NotFoundError(`job ${name} has no active runs`);
   return only === undefined ? ids : [only];
 }
 
@@ -56,11 +56,11 @@ async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<
   const jobs = await Promise.all(names.map((name) => jobCalled(client, name)));
   for (const { id, activeRuns = [] } of jobs) {
     if (activeRuns.length > 0 && flags.force !== true)
-      throw new Error(`${id} runs just now; --force ends that, too`);
+      throw new Error(`job ${id} has an active run; use --force to stop it`);
   }
-  // Nothing may depend on a job that goes.
+  // Delete dependents first: a job cannot be deleted while another depends on it.
   for (const name of parentsFirst(jobs).reverse()) {
     await client.send("DELETE", jobPath(name, `?stopCurrentJobRuns=${flags.force === true}`));
-    print(`${name} is gone`);
+    print(`${name} deleted`);
   }
 }

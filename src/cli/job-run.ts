@@ -1,4 +1,4 @@
-// `tepui job run`: a job out of flags, or one that there is, and its run until it ends.
+// `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { fromCrontab } from "../frameworks/jobs/cron.ts";
@@ -23,69 +23,72 @@ import { print, printJson, tell } from "./terminal.ts";
 import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";
 
 const MANY = 1_000_000;
-/** Between two looks at what a run waits for: each costs the leader as much as offering does once. */
+/** Interval between queries for why a run is waiting. Each costs the leader as much as one allocation cycle. */
 const REASON_MS = 2_000;
 
 const definitionSettings: readonly Setting[] = [
   {
     flags: "-n, --instances <n>",
-    description: "so many tasks, each with its own TEPUI_INDEX from 0",
+    description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
     default: 1,
     parse: wholeNumber(1, MANY),
   },
   {
     flags: "--parallel <n>",
-    description: "so many of them at once",
+    description: "maximum number of tasks that run at once",
     defaultText: "all",
     parse: wholeNumber(1, MANY),
   },
-  { flags: "--image <image>", description: "image, as Docker names it" },
-  { flags: "--cpus <n>", description: "CPUs of each task", default: 0.1, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory of each; megabytes", default: 128, parse: positiveNumber },
+  { flags: "--image <image>", description: "container image" },
+  { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per task, in MB", default: 128, parse: positiveNumber },
   {
     flags: "--retries <n>",
-    description: "begin a task that fails again so many times; one that its agent loses, too",
-    defaultText: "never again",
+    description: "how many times to retry a task that fails or is lost with its agent",
+    defaultText: "no retries",
     parse: wholeNumber(0, MANY),
   },
   {
     flags: "--time-limit <time>",
-    description: "end a task after so long, as in 10m; it has failed then",
+    description: "kill a task and count it as failed after this long, such as 10m",
     parse: parseSeconds,
   },
   {
     flags: "--priority <n>",
-    description: "of the jobs that wait, those with more come first",
+    description: "waiting jobs with a higher priority start first",
     default: 0,
     parse: wholeNumber(-MANY, MANY),
   },
-  { flags: "--role <role>", description: "role to take offers for", defaultText: "*" },
+  { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
   {
-    flags: "--cron <times>",
-    description: "run on a schedule instead of now; a crontab expression, as in '0 3 * * *'",
+    flags: "--cron <expression>",
+    description: "run on a cron schedule instead of now, such as '0 3 * * *'",
     parse: (text) => cronFields(text).cron,
   },
-  { flags: "--timezone <zone>", description: "of --cron, as in Europe/Berlin", default: "UTC" },
+  { flags: "--timezone <zone>", description: "time zone for --cron, such as Europe/Berlin", default: "UTC" },
   {
     flags: "--after <job>",
-    description: "run whenever that job has succeeded, instead of now; several with commas",
+    description: "run each time this job succeeds instead of now; separate several with commas",
     separator: ",",
     parse: (text) => text.trim(),
   },
   {
     flags: "--network <name>",
-    description: "network of its tasks: host, bridge, or a CNI network of the agents",
+    description: "network mode: host, bridge, or the name of a CNI network on the agents",
     defaultText: "host",
   },
-  // A job cannot say these.
+  // Job definitions have no fields for these two.
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
-  { flags: "-u, --user <user>", description: "user to run as, of the image or else of the agent" },
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as, in the image or, without an image, on the agent",
+  },
 ];
 
 const settings: readonly Setting[] = [
-  { flags: "--name <name>", description: "name of the job; without a command it is one that there is" },
+  { flags: "--name <name>", description: "job name; without a command or image, runs the existing job" },
   ...definitionSettings,
-  { flags: "-d, --detach", description: "do not wait until the run has ended" },
+  { flags: "-d, --detach", description: "do not wait for the run to finish" },
   ...serviceSettings,
   jsonSetting,
 ];
@@ -108,35 +111,34 @@ interface RunFlags extends ServiceFlags, WorkFlags {
 export function addRun(parent: Command): void {
   const command = parent
     .command("run")
-    .description("run a job until it ends, and end with 1 if it fails; or define one for later")
+    .description("run a job and wait for it, or schedule it; exits with 1 if the run fails")
     .usage("--name NAME [options] [-- COMMAND [ARGUMENT …]]")
-    .argument("[command...]", "one word: a shell command line; several: a program and its arguments");
+    .argument("[command...]", "a shell command line as a single argument, or a program and its arguments");
   withSettings(command, settings).action(run);
 }
 
 async function run(words: readonly string[], flags: RunFlags, command: Command): Promise<void> {
   const { name, image, cron, after } = flags;
-  if (name === undefined) return command.error("error: give it a --name");
-  if (cron !== undefined && after !== undefined) return command.error("error: --cron or --after, not both");
+  if (name === undefined) return command.error("error: --name is required");
+  if (cron !== undefined && after !== undefined)
+    return command.error("error: --cron and --after cannot be used together");
   if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
-    return command.error("error: --timezone needs --cron");
+    return command.error("error: --timezone requires --cron");
   const slip = slipIn(flags);
   if (slip !== null) return command.error(`error: ${slip}`);
   const client = await servicesClient(flags);
   const before = await orNothing(client.get<JobShown>(jobPath(name)));
   const isThere = before !== undefined;
   const isDefined = words.length > 0 || image !== undefined;
-  if (!isDefined && !isThere) return command.error(`error: there is no job ${name}: say what it runs`);
+  if (!isDefined && !isThere)
+    return command.error(`error: job ${name} does not exist; pass a command or --image to create it`);
   const unused = isDefined ? undefined : definitionFlagIn(command);
   if (unused !== undefined)
-    return command.error(`error: ${unused} redefines the job: give its command or --image again`);
+    return command.error(`error: ${unused} redefines the job, so its command or --image is also required`);
   const job = isDefined ? await defineJob(client, jobOf(name, words, flags, before), isThere) : undefined;
   if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);
   if (flags.json === true) return printJson(job);
-  print([
-    `${name} is ${isThere ? "changed" : "there"}`,
-    ...nextRunLinesOfResponse(job.schedules, Date.now()),
-  ]);
+  print([`${name} ${isThere ? "updated" : "created"}`, ...nextRunLinesOfResponse(job.schedules, Date.now())]);
 }
 
 /** The first flag on the command line that describes a job. Such flags need a command or an image. */
@@ -160,7 +162,7 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
     return;
   }
   const leave = (): void => {
-    tell(`run ${started.id} goes on; tepui job stop ${name} ends it`);
+    tell(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", leave);
@@ -173,7 +175,7 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
   void sayWhyItWaits(name, flags.master, () => status === "INITIAL" && !isOver);
   const ended = await untilEnded(client, name, started.id, (run) => {
     const words = stateWords(run);
-    if (words !== said) tell(`${name} ${words}`);
+    if (words !== said) tell(`${name}: ${words}`);
     said = words;
     status = run.status;
   });
@@ -181,13 +183,13 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
   const trouble = await output;
   process.removeListener("SIGINT", leave);
   if (trouble instanceof Error && ended.tasks.length > 0)
-    tell(`what it wrote could not be read: ${trouble.message}`);
+    tell(`cannot read the run's output: ${trouble.message}`);
   if (flags.json === true) printJson(ended);
   if (ended.status === "SUCCESS") return;
-  throw new Error(ended.message ?? "it failed");
+  throw new Error(ended.message ?? "the run failed");
 }
 
-/** After a moment, and again whenever the reason is another one. */
+/** Prints why the run is waiting after a short delay, and again whenever the reason changes. */
 async function sayWhyItWaits(
   name: string,
   masters: readonly string[],
@@ -203,7 +205,7 @@ async function sayWhyItWaits(
   }
 }
 
-/** @param before the job that has this name by now */
+/** @param existing the current job with this name, if any */
 export function jobOf(
   name: string,
   words: readonly string[],
@@ -221,7 +223,7 @@ export function jobOf(
   };
 }
 
-/** When it runs by itself stays as it is, unless the flags say it. */
+/** Preserves the existing schedules and dependencies unless `--cron` or `--after` is set. */
 function timesOf(
   before: Pick<JobShown, "schedules" | "dependencies"> | undefined,
   { cron, after }: RunFlags,

@@ -1,4 +1,4 @@
-// `tepui job`: programs that end, over the services' REST API: now, by the clock, or after others.
+// `tepui job`: manages batch jobs through the services API.
 import { Command } from "commander";
 import { addApply } from "./job-apply.ts";
 import { addLogs } from "./job-logs.ts";
@@ -7,9 +7,7 @@ import { addOrders } from "./job-orders.ts";
 import { addRun } from "./job-run.ts";
 
 export function jobCommand(): Command {
-  const command = new Command("job").description(
-    "run jobs: once, by the clock, after others, many tasks at a time",
-  );
+  const command = new Command("job").description("run batch jobs once, on a schedule or after other jobs");
   addRun(command);
   addApply(command);
   addLooks(command);

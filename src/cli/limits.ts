@@ -1,6 +1,6 @@
-// Bounds of the commands that run a server in the foreground.
+// Shutdown deadlines of the commands that run a server.
 
-/** From SIGTERM to the exit of a master, an agent or the services: less than the 10 s that `docker stop` waits. Milliseconds. */
+/** From SIGTERM to the exit of a master, an agent or the services. Less than the 10 s that `docker stop` waits. */
 export const SHUTDOWN_MS_MAX = 8_000;
-/** The same while the process is still starting, when it may be waiting for containerd, DNS or a master. Milliseconds. */
+/** The deadline during startup, when the process may be blocked on containerd, DNS or a master. */
 export const SHUTDOWN_STARTING_MS_MAX = 2_000;

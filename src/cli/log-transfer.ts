@@ -9,10 +9,10 @@ import { print } from "./terminal.ts";
 export function exportCommand(): Command {
   return new Command("export")
     .description(
-      "write a master's whole log (with snapshots and archive) to one checksummed file; the master may be running",
+      "export the whole log, including snapshots and archive, to one checksummed file; the master may be running",
     )
-    .argument("<data-dir>", "the master's data directory")
-    .argument("<file>", 'a new file, or "-" for standard output')
+    .argument("<data-dir>", "data directory of a master")
+    .argument("<file>", 'file to create, or "-" for standard output')
     .action((dataDirectory: string, file: string) =>
       stoppable(async (signal) => told("exported", await exportAsItIs(dataDirectory, file, signal))),
     );
@@ -21,10 +21,10 @@ export function exportCommand(): Command {
 export function importCommand(): Command {
   return new Command("import")
     .description(
-      "make a data directory from an exported file; the master it came from must never start again",
+      "create a data directory from an exported log; the original master must never be started again",
     )
-    .argument("<file>", "what export wrote")
-    .argument("<data-dir>", "a directory that is empty or not there yet")
+    .argument("<file>", "file from tepui log export")
+    .argument("<data-dir>", "empty or nonexistent directory")
     .action((file: string, dataDirectory: string) =>
       locked(dataDirectory, async (signal) => told("imported", await importLog(file, dataDirectory, signal))),
     );
@@ -58,7 +58,7 @@ export async function locked(
   }
 }
 
-/** Ctrl-C and SIGTERM give it up, so that nothing half done is left. */
+/** Aborts the action on Ctrl-C or SIGTERM, so that it can remove its partial output. */
 async function stoppable(action: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const given = new AbortController();
   const giveUp = (): void => given.abort(new Interrupted());
@@ -70,7 +70,7 @@ async function stoppable(action: (signal: AbortSignal) => Promise<void>): Promis
   }
 }
 
-/** To stderr: the log itself may go to stdout. */
+/** Prints to stderr, because the exported log may go to stdout. */
 function told(what: string, { files, bytes }: LogFileSummary): void {
   print(`${what} ${files} files, ${bytes} bytes`, process.stderr);
 }

@@ -1,4 +1,4 @@
-// `tepui log verify`: is a master's log what was written to it?
+// `tepui log verify`: checks a master's log for corruption.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { verifyLog } from "../host/verify-log.ts";
@@ -7,11 +7,9 @@ import { print, printJson } from "./terminal.ts";
 
 export function verifyCommand(): Command {
   return new Command("verify")
-    .description(
-      "check checksums, continuity, snapshots and state digests of a running or stopped master's log",
-    )
-    .argument("<data-dir>", "the master's data directory")
-    .option("--json", "what was found as JSON")
+    .description("verify the log's checksums, continuity, snapshots and state digests")
+    .argument("<data-dir>", "data directory of a master")
+    .option("--json", "print the result as JSON")
     .action(verify);
 }
 
@@ -26,6 +24,6 @@ async function verify(dataDirectory: string, { json }: { readonly json?: boolean
   print(
     `${segments} segments, ${entries} entries (${firstIndex} to ${lastIndex}, term ${lastTerm}), ` +
       `${snapshots} snapshots; compared ${found.statesCompared} states and ${found.digestsCompared} digests: ` +
-      `${found.problems.length === 0 ? "all as written" : `${found.problems.length} problems`}`,
+      `${found.problems.length === 0 ? "no problems found" : `${found.problems.length} problems`}`,
   );
 }

@@ -1,4 +1,4 @@
-// `tepui log`: what is in the event log of a master, running or stopped.
+// `tepui log`: inspects the event log of a running or stopped master.
 
 import { Command } from "commander";
 import { describeEvent, inspect, shownEvent } from "../debugger/index.ts";
@@ -17,31 +17,33 @@ import { table } from "./table.ts";
 import { print, printJson, tell } from "./terminal.ts";
 
 export function logCommand(): Command {
-  const command = new Command("log").description("read the event log of a running or stopped master");
+  const command = new Command("log").description(
+    "inspect, verify, export and import the event log of a running or stopped master",
+  );
   command
     .command("ls")
     .description("list the log's snapshots and segments")
-    .argument("<data-dir>", "the master's data directory")
-    .option("--json", "as JSON")
+    .argument("<data-dir>", "data directory of a master")
+    .option("--json", "print the result as JSON")
     .action(list);
   command
     .command("cat")
-    .description("print the events, one a line")
-    .argument("<data-dir>", "the master's data directory")
-    .option("--from <moment>", `first entry: ${MOMENT_FORMS}`, parseMoment)
-    .option("--to <moment>", "last entry, said in the same ways", parseMoment)
-    .option("--json", "each event as JSON with index, term and time")
-    .option("--patches", "also what each event changed in the state, as JSON patches")
+    .description("print the events, one per line")
+    .argument("<data-dir>", "data directory of a master")
+    .option("--from <position>", `first entry: ${MOMENT_FORMS}`, parseMoment)
+    .option("--to <position>", "last entry, in the same forms as --from", parseMoment)
+    .option("--json", "print each event as JSON, with its index, term and time")
+    .option("--patches", "also print each event's changes to the state as JSON patches")
     .action(cat);
   for (const each of [verifyCommand(), exportCommand(), importCommand()]) command.addCommand(each);
   return command;
 }
 
 interface ListedFile {
-  /** `snapshot`, `archived segment` … */
+  /** For example `snapshot` or `archived segment`. */
   readonly kind: string;
   readonly file: string;
-  /** Null for a snapshot, which has the state after the last, and for a segment without entries. */
+  /** Null for a snapshot, which holds the state as of `last`, and for an empty segment. */
   first: number | null;
   last: number | null;
   /** Null for a snapshot. */
@@ -112,7 +114,8 @@ async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
       printEvent({ index, term, time: content.wall, ...shown }, flags.json === true);
     });
   }
-  if (shown === 0) tell(`no events there${newest < first ? `; the log ends at entry ${newest}` : ""}`);
+  if (shown === 0)
+    tell(`no events in this range${newest < first ? `; the log ends at entry ${newest}` : ""}`);
 }
 
 interface EventLine {
@@ -120,7 +123,7 @@ interface EventLine {
   readonly term: number;
   readonly time: number;
   readonly event: Event;
-  /** What it changed in the state; undefined unless asked for. */
+  /** The event's changes to the state. Undefined without `--patches`. */
   readonly patches: readonly unknown[] | undefined;
 }
 
@@ -133,7 +136,7 @@ function printEvent({ index, term, time, event, patches }: EventLine, json: bool
   for (const patch of patches ?? []) print(`    ${JSON.stringify(patch, plainJson)}`);
 }
 
-/** Gives, entry after entry, the patches of each of its events. */
+/** Called with consecutive entries. Returns the patches of each of the entry's events. */
 type Inspector = (entry: Entry) => (readonly unknown[])[];
 
 function inspector(start: ClusterState): Inspector {
@@ -146,6 +149,6 @@ function inspector(start: ClusterState): Inspector {
 }
 
 function damaged(record: Extract<LogRecord, { kind: "damage" }>): void {
-  tell(`${record.file} is damaged at byte ${record.offset}: ${record.why}`);
+  tell(`${record.file} is corrupt at byte ${record.offset}: ${record.why}`);
   process.exitCode = EXIT.logDamaged;
 }

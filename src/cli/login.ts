@@ -1,5 +1,4 @@
-// `tepui login` and `tepui logout`: as whom this user calls a cluster from now on. What is kept is a token that holds for a
-// while and can be withdrawn, not the secret.
+// `tepui login` and `tepui logout`. A login saves a revocable, expiring token and never the password.
 import { Command } from "commander";
 import { isToken } from "../access/tokens.ts";
 import { trustFromEnvironment } from "../contract/cluster-request.ts";
@@ -25,24 +24,21 @@ interface Known {
 
 export function loginCommand(): Command {
   const command = new Command("login")
-    .description("say who you are to a cluster, for all further commands of this user")
-    .argument("[principal]", "whose secret is asked for; without it a token is")
-    .option("--sso", "sign in with the account that the cluster's provider knows, in a browser")
+    .description("Log in to a cluster and save a token for later commands.")
+    .argument("[principal]", "principal to log in as with a password; omit it to enter a token")
+    .option("--sso", "log in through the cluster's OpenID Connect provider in a browser")
     .addHelpText("after", "\nThe password or token is read from a prompt or from standard input.");
   return withSettings(command, [mastersSetting]).action(login);
 }
 
 export function logoutCommand(): Command {
-  const command = new Command("logout").description(
-    "forget who you are to a cluster, and withdraw the token",
-  );
+  const command = new Command("logout").description("Log out of a cluster and revoke the saved token.");
   return withSettings(command, [mastersSetting]).action(logout);
 }
 
 async function login(principal: string | undefined, flags: LoginFlags): Promise<void> {
   const { master } = flags;
-  if (principal !== undefined && flags.sso === true)
-    throw new Error("with --sso the provider says who you are: leave the principal out");
+  if (principal !== undefined && flags.sso === true) throw new Error("--sso cannot be used with a principal");
   const shown = flags.sso === true ? { token: await signedIn(master) } : await typed(principal);
   showAs(shown);
   const leader = await findLeader({ masters: master, deadlineMs: performance.now() + PATIENCE_MS });
@@ -51,7 +47,7 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   const token = isKept ? shown.token : await newToken(leader);
   showAs({ token });
   const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Known;
-  if (name === null) throw new Error("the cluster does not know you: is this the right secret or token?");
+  if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
   await keepLogin(status.clusterId ?? leader, {
@@ -60,19 +56,19 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
     token,
     ...(ca === undefined ? {} : { ca: String(ca) }),
   });
-  print(`You are ${name}${role === null ? "" : `, ${role},`} to this cluster; kept in ${loginsFile()}`);
+  print(`Logged in as ${name}${role === null ? "" : ` (${role})`}. The token is saved in ${loginsFile()}`);
 }
 
 async function typed(principal: string | undefined): Promise<Shown> {
-  const secret = await secretFor(principal === undefined ? "Token: " : `Secret of ${principal}: `);
-  // Whoever was given a token may give a name, too: the token says whose it is.
+  const secret = await secretFor(principal === undefined ? "Token: " : `Password for ${principal}: `);
+  // A token identifies its principal, so a principal that is passed with a token is ignored.
   const isGiven = principal === undefined || isToken(secret.trim());
   return isGiven ? { token: secret.trim() } : { principal, secret };
 }
 
-/** The provider's token, by which the masters know who it was. */
+/** Returns an ID token from the OpenID Connect provider. */
 async function signedIn(masters: readonly string[]): Promise<string> {
-  // Every master tells it, and to everybody.
+  // Every master serves the provider's settings without authentication.
   const answers = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
   const { issuer, client_id } = (await Promise.any(answers).catch(firstOf)) as {
     readonly issuer: string;
@@ -88,7 +84,7 @@ function firstOf(error: unknown): never {
 
 async function logout({ master }: LoginFlags): Promise<void> {
   const found = await loginAt(master);
-  if (found === undefined) throw new Error("nobody is logged in to this cluster here");
+  if (found === undefined) throw new Error("not logged in to this cluster");
   await keepLogin(found.cluster, null);
   const status = await fetchAnyStatus(master).catch(() => null);
   const leader = status === null ? null : leaderApi(status);
@@ -96,7 +92,7 @@ async function logout({ master }: LoginFlags): Promise<void> {
     leader !== null &&
     (await request(`http://${leader}/tepui/v1/login`, { method: "DELETE" })).status === 200;
   print(
-    `${found.login.principal} is logged out here${isWithdrawn ? "" : "; the token holds until it expires or is revoked"}`,
+    `Logged out ${found.login.principal}${isWithdrawn ? "" : "; the token could not be revoked and stays valid until it expires"}`,
   );
 }
 
@@ -106,7 +102,7 @@ interface Shown {
   readonly secret?: string;
 }
 
-/** For the calls of this process. */
+/** Sets the credential for this process's requests. */
 function showAs(who: Shown): void {
   const { token = "", principal = "", secret = "" } = who;
   Object.assign(process.env, { TEPUI_TOKEN: token, TEPUI_PRINCIPAL: principal, TEPUI_SECRET: secret });

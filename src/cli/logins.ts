@@ -1,4 +1,4 @@
-// As whom this user calls which cluster: tokens that `tepui login` keeps in the user's own folder, where nobody else reads them.
+// The tokens that `tepui login` saves, one per cluster, in a file that only the user can read.
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
@@ -8,16 +8,16 @@ export interface Login {
   readonly masters: readonly string[];
   readonly principal: string;
   readonly token: string;
-  /** Of a cluster that speaks HTTPS: its authority, PEM. */
+  /** The CA certificate in PEM format, if the cluster uses HTTPS. */
   readonly ca?: string;
 }
 
-/** By the ids of clusters. */
+/** Keyed by cluster ID. */
 type Logins = Readonly<Record<string, Login>>;
 
-/** What the environment says of the caller and the authority wins. */
+/** Applies the saved login for these masters. A credential or CA from the environment takes precedence. */
 export async function useLogin(masters: readonly string[]): Promise<void> {
-  // For whatever of the command calls them later on.
+  // Later requests of this command, such as those for agent tickets, read the masters from here.
   process.env.TEPUI_MASTER = masters.join(",");
   const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT, TEPUI_CA } = process.env;
   const isKnown = Boolean(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT);
@@ -39,7 +39,10 @@ export async function loginAt(
   return found === undefined ? undefined : { cluster: found[0], login: found[1] };
 }
 
-/** Other clusters that have had one of its masters' addresses are forgotten. @param login null to forget it */
+/**
+ * Also removes the logins of other clusters that used one of the same master addresses. @param login null to remove the
+ * login
+ */
 export async function keepLogin(cluster: string, login: Login | null): Promise<void> {
   const { [cluster]: _before, ...rest } = await readLogins();
   const others = Object.fromEntries(
@@ -58,7 +61,7 @@ export function loginsFile(): string {
   return join(folder, "tepui", "logins.json");
 }
 
-/** @throws Error if somebody has made something else of the file */
+/** @throws Error if the file is not valid JSON */
 async function readLogins(): Promise<Logins> {
   const text = await readFile(loginsFile(), "utf8").catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return "{}";
@@ -67,6 +70,6 @@ async function readLogins(): Promise<Logins> {
   try {
     return JSON.parse(text) as Logins;
   } catch {
-    throw new Error(`${loginsFile()} is no JSON any more: remove it, then log in again with tepui login`);
+    throw new Error(`${loginsFile()} is not valid JSON; delete it and run tepui login again`);
   }
 }

@@ -1,4 +1,4 @@
-// `tepui logs`: what a task has written, and with -f what it writes until it ends.
+// `tepui logs`: prints a task's output, and with `-f` follows it until the task exits.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
@@ -12,7 +12,7 @@ import { wholeNumber, withSettings } from "./settings.ts";
 import { tell } from "./terminal.ts";
 
 const POLL_MS = 200;
-/** Between two looks at whether the task still runs. */
+/** Interval between checks of whether the task is still running. */
 const LOOK_MS = 1_000;
 
 interface LogsFlags extends OperatorFlags {
@@ -24,18 +24,18 @@ interface LogsFlags extends OperatorFlags {
 
 export function logsCommand(): Command {
   const command = new Command("logs")
-    .description("show what a task has written, from its first line on")
-    .argument("<task>", "its id, its name, or a part of one that no other task has");
+    .description("Print a task's standard output and standard error.")
+    .argument("<task>", "task ID or name, or a unique part of either");
   return withSettings(command, [
-    { flags: "-f, --follow", description: "go on with what it writes, until it ends" },
+    { flags: "-f, --follow", description: "keep printing new output until the task exits" },
     {
       flags: "-n, --tail <lines>",
-      description: "begin with the last lines",
-      defaultText: "with the first",
+      description: "print only this many lines from the end",
+      defaultText: "all",
       parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
     },
-    { flags: "--stderr", description: "only what it wrote to standard error" },
-    { flags: "--raw", description: "byte for byte on a terminal, too, where it can do what it likes" },
+    { flags: "--stderr", description: "print only standard error" },
+    { flags: "--raw", description: "do not escape control characters on a terminal" },
     ...operatorSettings.filter(({ flags }) => flags !== "--json"),
   ]).action(logs);
 }
@@ -44,7 +44,7 @@ async function logs(which: string, flags: LogsFlags): Promise<void> {
   const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
   const { address } = task.agent;
   if (address === null)
-    throw new Error(`the agent of ${task.id} has left the cluster, and its files with it`);
+    throw new Error(`the output of task ${task.id} is unavailable because its agent has left the cluster`);
   const isRaw = flags.raw === true;
   const files = [
     ...(flags.stderr === true ? [] : [new CopiedFile("stdout", process.stdout, isRaw)]),
@@ -55,12 +55,13 @@ async function logs(which: string, flags: LogsFlags): Promise<void> {
   if (flags.follow === true) await follow(sandbox, files, task.id);
   else {
     const found = await Promise.all(files.map((file) => file.copy(sandbox)));
-    if (!found.includes(true)) throw new Error(`the agent at ${address} has no files of ${task.id} any more`);
+    if (!found.includes(true))
+      throw new Error(`the sandbox of task ${task.id} no longer exists on agent ${address}`);
   }
   for (const file of files) file.end();
 }
 
-/** An agent that is away comes back, or somebody presses Ctrl-C. */
+/** Retries indefinitely while the agent is unreachable. */
 async function follow(sandbox: SandboxAddress, files: readonly CopiedFile[], taskId: string): Promise<void> {
   let isAway = false;
   let lookAtMs = 0;
@@ -70,12 +71,14 @@ async function follow(sandbox: SandboxAddress, files: readonly CopiedFile[], tas
       const runs = !isDue || (await isThere(sandbox, taskId));
       if (isDue) lookAtMs = performance.now() + LOOK_MS;
       for (const file of files) await file.copy(sandbox);
-      if (isAway) tell("the agent is back");
+      if (isAway) tell("reconnected to the agent");
       isAway = false;
       if (!runs) return;
     } catch (error) {
       if (!isAway)
-        tell(`the agent is away (${error instanceof Error ? error.message : error}), waiting for it`);
+        tell(
+          `lost the connection to the agent (${error instanceof Error ? error.message : error}), reconnecting`,
+        );
       isAway = true;
       lookAtMs = 0;
     }
@@ -83,7 +86,7 @@ async function follow(sandbox: SandboxAddress, files: readonly CopiedFile[], tas
   }
 }
 
-/** Whether the agent has the task and its end is not told yet. */
+/** Whether the agent has the task in a non-terminal state, or is still recovering. */
 async function isThere({ agent, path }: SandboxAddress, taskId: string): Promise<boolean> {
   const { tasks, recovering } = (await queryAgent(agent, "/tepui/v1/agent/state")) as {
     readonly recovering: boolean;

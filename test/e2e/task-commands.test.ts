@@ -45,9 +45,9 @@ test("logs -f goes on after a restart of the agent, misses no line and ends with
   const logs = startTepui(["logs", ...master, "-f", "web"]);
   await eventually("the first lines", () => logs.stdout().includes("line 3\n"));
   await agent?.end("SIGKILL");
-  await eventually("word of it", () => logs.stderr().includes("the agent is away"));
+  await eventually("word of it", () => logs.stderr().includes("lost the connection to the agent"));
   agent?.start();
-  await eventually("word of its return", () => logs.stderr().includes("the agent is back"));
+  await eventually("word of its return", () => logs.stderr().includes("reconnected to the agent"));
   web.child.kill("SIGINT");
   const { code, stdout } = await logs.ended;
   const lines = stdout.trimEnd().split("\n");

@@ -1,4 +1,4 @@
-// Jobs over the services' REST API, as the commands of `tepui job` look at them.
+// Types and requests for the jobs API (`/v1/jobs`), which the services process serves.
 import { setTimeout as sleep } from "node:timers/promises";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
@@ -59,7 +59,7 @@ export interface RunShown {
   readonly message?: string;
 }
 
-/** By which masters, and `tepui ps`, know the jobs. */
+/** The framework name under which jobs run. */
 export const FRAMEWORK = "jobs";
 const POLL_MS = 300;
 const WITH_RUNS = "embed=activeRuns&embed=history";
@@ -67,7 +67,7 @@ const WITH_RUNS = "embed=activeRuns&embed=history";
 export function jobPath(name: string, rest = ""): string {
   const dotted = name.split("/").filter(Boolean).join(".");
   if (name.includes("/"))
-    throw new Error(`a job's name has dots instead of slashes, as in ${dotted || "shop.report"}`);
+    throw new Error(`job names use dots instead of slashes, such as ${dotted || "shop.report"}`);
   return `/v1/jobs/${encodeURIComponent(name)}${rest}`;
 }
 
@@ -75,16 +75,16 @@ export function allJobs(client: ServicesClient): Promise<readonly JobShown[]> {
   return client.get(`/v1/jobs?${WITH_RUNS}`);
 }
 
-/** With its runs. @throws NotFoundError */
+/** Includes the job's runs. @throws NotFoundError */
 export async function jobCalled(client: ServicesClient, name: string): Promise<JobShown> {
   return await client.get<JobShown>(jobPath(name, `?${WITH_RUNS}`)).catch((error: unknown) => {
     throw error instanceof NotFoundError
-      ? new NotFoundError(`no job is called ${name}; see tepui job ls`)
+      ? new NotFoundError(`job ${name} not found; see tepui job ls`)
       : error;
   });
 }
 
-/** @param look called with each change, and once at the end */
+/** @param onChange called whenever the run changes, including when it finishes */
 export async function untilEnded(
   client: ServicesClient,
   job: string,
@@ -101,7 +101,7 @@ export async function untilEnded(
   }
 }
 
-/** Ids of the jobs, each after those that it depends on. */
+/** Returns the job IDs in topological order, dependencies first. */
 export function parentsFirst(jobs: readonly Pick<JobShown, "id" | "dependencies">[]): string[] {
   const byId = new Map(jobs.map((job) => [job.id, job]));
   const sorted = new Set<string>();
@@ -115,7 +115,7 @@ export function parentsFirst(jobs: readonly Pick<JobShown, "id" | "dependencies"
   return [...sorted];
 }
 
-/** `2026-12-24 18:00:00`, in UTC. */
+/** Formats an ISO timestamp as `2026-12-24 18:00:00`, in UTC. */
 export function shortTime(text: string | null | undefined): string {
   return (text ?? "").slice(0, "yyyy-mm-ddThh:mm:ss".length).replace("T", " ");
 }

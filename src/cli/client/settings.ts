@@ -26,9 +26,8 @@ export interface OperatorFlags {
 export const serviceSettings: readonly Setting[] = [
   {
     flags: "--services <host:port>",
-    description:
-      "address of the services' API, port 8080 if none is said; several with commas; any of them will do",
-    defaultText: "what the masters say",
+    description: "address of the services API (default port 8080); separate several with commas",
+    defaultText: "discovered through the masters",
     separator: ",",
     parse: parseServicesAddress,
   },

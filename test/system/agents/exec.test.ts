@@ -99,7 +99,7 @@ test("run -it gives a task a terminal, which attach joins and leaves, also while
   expect(await second.ended).toBe(0);
   const [agent] = cluster.agents;
   await agent?.end("SIGKILL");
-  await eventually("the loss", () => first.shown().includes("the agent is away"));
+  await eventually("the loss", () => first.shown().includes("lost the connection to the agent"));
   agent?.start();
   await eventually("its end", async () => {
     first.type("end\r");
@@ -142,6 +142,6 @@ test("a task that is stopped ends as killed", async () => {
   expect(await task.ended).toMatchObject({ stderr: expect.stringContaining("TASK_KILLED") });
   expect(await exec(["true"])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("does not run any more"),
+    stderr: expect.stringContaining("is no longer running"),
   });
 });

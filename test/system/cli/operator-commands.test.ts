@@ -75,9 +75,9 @@ test("a task that fits nowhere says so; names are shown as text; a framework tha
   expect(stderr).not.toContain("lost the master");
   expect(await said("frameworks", "list")).toContain("odd\\u001b[31m\\u000aname\\u202e");
   const [{ id } = { id: "" }] = JSON.parse(await said("frameworks", "list", "--json")) as { id: string }[];
-  expect((await say("frameworks", "teardown", id)).stderr).toContain("or with --yes");
-  expect(await said("frameworks", "teardown", id, "--yes")).toContain("It is gone");
-  expect(await said("frameworks", "list")).toContain("No framework is subscribed");
+  expect((await say("frameworks", "teardown", id)).stderr).toContain("or pass --yes");
+  expect(await said("frameworks", "teardown", id, "--yes")).toContain("The framework was removed");
+  expect(await said("frameworks", "list")).toContain("No frameworks are subscribed");
   await scheduler.stop().catch(() => undefined);
 });
 

@@ -69,7 +69,7 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   for (const each of lost) await each.end("SIGKILL");
   await survivor.end("SIGTERM");
   const verified = await tepui(["log", "verify", dataDirectory]);
-  expect(verified.stdout + verified.stderr).toContain("all as written");
+  expect(verified.stdout + verified.stderr).toContain("no problems found");
   expect(verified.code).toBe(EXIT.done);
 
   const asked = await tepui(words);

@@ -70,7 +70,7 @@ test("a container on the host's network resolves names through its agent, also a
 });
 
 test("the ingress opens its port on every agent, with a read-only token that its definition does not contain", async () => {
-  await expect(run("tepui ingress --everywhere")).rejects.toThrow("takes an admin");
+  await expect(run("tepui ingress --everywhere")).rejects.toThrow("requires the admin role");
   await run("tepui ingress --everywhere", cluster.admin);
   // Again, by an admin with a token: this replaces the ingress' token.
   await run("tepui ingress --everywhere", await cluster.user("alex", "admin"));

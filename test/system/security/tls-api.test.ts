@@ -141,7 +141,7 @@ test("a certificate that is revoked is taken by nobody any more, on open connect
   await eventually("the agent to hear of it", async () => (await ask(agent, "GET", lost)).status === 401);
   const { stdout } = await asKim("certificates", "list");
   expect(stdout).toMatch(/lost +admin .*revoked/);
-  expect(stdout).toMatch(/kim +admin .*holds/);
+  expect(stdout).toMatch(/kim +admin .*valid/);
 });
 
 /** To the events of operators, until the master ends it. */

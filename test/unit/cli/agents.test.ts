@@ -1,4 +1,4 @@
-// What `tepui agents` makes of words and of the cluster's answers.
+// Argument parsing and output of `tepui agents`.
 import { describe, expect, it } from "vitest";
 import {
   type AgentRow,
@@ -18,10 +18,10 @@ const draining: AgentRow = {
   estimated_drain_start_time_seconds: 90,
 };
 
-describe("the state of an agent", () => {
+describe("agent state", () => {
   it.each([
     [agent, "active"],
-    [{ ...agent, active: false }, "away"],
+    [{ ...agent, active: false }, "disconnected"],
     [{ ...agent, active: false, deactivated: true }, "deactivated"],
     [draining, "draining for 10 s"],
     [
@@ -29,35 +29,35 @@ describe("the state of an agent", () => {
       "draining for 10 s, then gone",
     ],
     [{ ...draining, drain_info: { state: "DRAINED", config: {} } }, "drained"],
-  ])("%# is said in a word or two", (row, text) => {
+  ])("is formatted in a word or two (case %#)", (row, text) => {
     expect(stateText(row, 100_000)).toBe(text);
   });
 
-  it("is listed with how many tasks it has", () => {
+  it("is listed with the number of tasks", () => {
     const tasks = [{ slave_id: "c-S0" }, { slave_id: "c-S9" }];
     const lines = agentsTable({ slaves: [agent], frameworks: [{ tasks }, { tasks }] }, 0);
     expect(lines).toEqual(["ID    ADDRESS  STATE   TASKS", "c-S0  h:5051   active  2"]);
   });
 });
 
-describe("an agent is named", () => {
+describe("resolving an agent", () => {
   const slaves = [agent, { ...agent, id: "c-S1", hostname: "g" }, { ...agent, id: "c-S2", hostname: "g" }];
   const state = { slaves, frameworks: [] };
 
-  it("by its id or by its host, if it is alone there; an unknown word is an id", () => {
+  it("accepts an ID or a unique hostname, and treats an unknown name as an ID", () => {
     expect(["c-S1", "h", "c-S7"].map((which) => idOf(which, state))).toEqual(["c-S1", "c-S0", "c-S7"]);
   });
 
-  it("by its address and by the end of its id, as lists show them", () => {
+  it("accepts an address or the last part of an ID", () => {
     expect(["h:5051", "S2"].map((which) => idOf(which, state))).toEqual(["c-S0", "c-S2"]);
   });
 
-  it("not by a host with several agents", () => {
-    expect(() => idOf("g", state)).toThrow("2 agents are at g: say which by its id (c-S1, c-S2)");
+  it("rejects a hostname that has several agents", () => {
+    expect(() => idOf("g", state)).toThrow('"g" matches 2 agents; use an ID (c-S1, c-S2)');
   });
 });
 
-it("lengths of time are seconds, and go into the call as Mesos wants them", () => {
+it("durations are parsed as seconds and converted to protobuf Durations", () => {
   expect([parseSeconds("60"), parseSeconds("2.5")].map(durationOf)).toEqual([
     { seconds: 60, nanos: 0 },
     { seconds: 2, nanos: 500_000_000 },

@@ -1,4 +1,4 @@
-// The tasks of a cluster as `tepui ps` shows them, which of them a word means, and what `tepui top` makes of two looks.
+// The task list of `tepui ps`, task lookup by name, and the CPU usage in `tepui top`.
 import { describe, expect, test } from "vitest";
 import {
   type ClusterTask,
@@ -32,7 +32,7 @@ function cluster(...tasks: readonly LegacyTask[]): readonly ClusterTask[] {
   return tasksIn({ slaves, frameworks: [framework], completed_frameworks: [] });
 }
 
-test("a row says where a task runs, since when, and by which ports it is reached", () => {
+test("a row shows a task's agent, start time and ports", () => {
   const port_mappings = [{ host_port: 31080, container_port: 80, protocol: "TCP" }];
   const tasks = cluster(
     task("web-1", "TASK_RUNNING", { resources: { ports: "[31000-31000, 31005-31007]" } }),
@@ -44,7 +44,7 @@ test("a row says where a task runs, since when, and by which ports it is reached
   expect(tasks[1]?.ports).toEqual(["31080->80/tcp"]);
 });
 
-test("files are found in the container of the task, which may be in a pod", () => {
+test("the sandbox path includes the task's container, also in a pod", () => {
   const container_id = { value: "inner", parent: { value: "pod" } };
   const statuses = [{ state: "TASK_RUNNING", timestamp: 1_800_000_000, container_status: { container_id } }];
   const [inPod, alone, waiting] = cluster(
@@ -57,13 +57,13 @@ test("files are found in the container of the task, which may be in a pod", () =
   expect(waiting?.sandbox).toBe("/frameworks/F/executors/c/runs/latest");
 });
 
-test("words choose by anything that a row shows", () => {
+test("search terms match any field of a row", () => {
   const [web = expect.fail()] = cluster(task("web-1", "TASK_RUNNING"));
   expect(isMeantBy(["JOBS", "host-1", "running"], web)).toBe(true);
   expect(isMeantBy(["jobs", "failed"], web)).toBe(false);
 });
 
-describe("a task is meant", () => {
+describe("finding a task", () => {
   const tasks = cluster(
     task("web-1", "TASK_FAILED"),
     task("web-2", "TASK_RUNNING"),
@@ -77,20 +77,20 @@ describe("a task is meant", () => {
     ["web", "web-2"],
     ["b-2", "web-2"],
     ["d", "d"],
-  ])("%s is %s", (which, id) => {
+  ])("resolves %s to %s", (which, id) => {
     expect(taskCalled(which, tasks).id).toBe(id);
   });
 
-  test("by no word that may mean several, or none", () => {
+  test("rejects an ambiguous or unknown name", () => {
     expect(() => taskCalled("db", tasks)).toThrow(
-      "say which by its id, or a part of it: db-1 (of jobs), db-2 (of jobs)",
+      "use an ID or a unique part of one: db-1 (jobs), db-2 (jobs)",
     );
-    expect(() => taskCalled("nope", tasks)).toThrow('no task is called "nope"');
-    expect(() => taskCalled("", tasks)).toThrow("no task is called");
+    expect(() => taskCalled("nope", tasks)).toThrow('task "nope" not found');
+    expect(() => taskCalled("", tasks)).toThrow("not found");
   });
 });
 
-test("the use of CPUs is what was used between two looks; who uses the most comes first", () => {
+test("computes CPU usage between two samples and sorts by it, highest first", () => {
   const tasks = cluster(
     task("idle", "TASK_RUNNING"),
     task("busy", "TASK_RUNNING"),

@@ -1,8 +1,10 @@
 // The list of commands, their help and examples, former names, and the generated reference.
+
 import { execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Command } from "commander";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -11,7 +13,7 @@ import { COMMAND_GROUPS, COMMANDS } from "../../../src/cli/commands.ts";
 import { commandPath, EXAMPLES } from "../../../src/cli/help/examples.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 
-const BIN = join(import.meta.dirname, "..", "..", "..", "bin", "tepui.mjs");
+const BIN = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
 const program = await createProgram(COMMANDS);
 const commands = descendants(program);
 const leaves = commands.filter((command) => command.commands.length === 0).map(commandPath);

@@ -1,8 +1,9 @@
-// What a shell is told can follow a line, and that bash takes no name of somebody else for a command.
+// Shell completion, including the escaping of untrusted names for bash.
+
 import { execFile } from "node:child_process";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { COMMANDS } from "../../../src/cli/commands.ts";
@@ -36,7 +37,7 @@ afterAll(() => new Promise((resolve) => void master.close(resolve)));
 const after = async (...words: string[]): Promise<readonly string[]> =>
   (await candidatesFor(COMMANDS, words)).map(({ word }) => word);
 
-test("commands, their own, flags and their values", async () => {
+test("completes commands, subcommands, flags and flag values", async () => {
   expect(await after("serv")).toEqual(["service", "services"]);
   expect(await after("agents", "dr")).toEqual(["drain"]);
   expect(await after("ps", "--wa")).toEqual(["--watch"]);
@@ -45,7 +46,7 @@ test("commands, their own, flags and their values", async () => {
   expect(await after("nothing", "")).toEqual([]);
 });
 
-test("names are those of the running cluster", async () => {
+test("completes names from the running cluster", async () => {
   const master = ["--master", address];
   expect(await after("logs", ...master, "")).toEqual(["web.1", "old"]);
   expect(await after("stop", ...master, "")).toEqual(["web.1"]);
@@ -53,15 +54,13 @@ test("names are those of the running cluster", async () => {
   expect(await after("logs", "--master", "127.0.0.1:1", "")).toEqual([]);
 });
 
-test("bash gets names as words, never as commands", async () => {
-  const command = join(import.meta.dirname, "..", "..", "..", "bin", "tepui.mjs");
+test("escapes names so that bash cannot execute them", async () => {
+  const command = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
   const script = `
     tepui() { "${process.execPath}" "${command}" "$@"; }
     source <(tepui completion bash)
     COMP_WORDS=(tepui frameworks teardown --master ${address} ""); COMP_CWORD=5; _tepui; echo "$COMPREPLY"
     tepui completion fish -- agents li`;
   const { stdout } = await promisify(execFile)("bash", ["-c", script]);
-  expect(stdout).toBe(
-    "\\$\\(touch\\ here\\)\nlist\tagents, whether they are offered, and how many tasks they have\n",
-  );
+  expect(stdout).toBe("\\$\\(touch\\ here\\)\nlist\tlist agents with their state and number of tasks\n");
 });

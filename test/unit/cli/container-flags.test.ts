@@ -8,7 +8,7 @@ import {
 } from "../../../src/cli/container-flags.ts";
 import { optionOf } from "../../../src/cli/setting-values.ts";
 
-/** @throws CommanderError as the command would end */
+/** @throws CommanderError on a usage error */
 function read(...words: string[]): ContainerFlags {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   command.option("--image <image>");
@@ -16,7 +16,7 @@ function read(...words: string[]): ContainerFlags {
   return command.parse(words, { from: "user" }).opts();
 }
 
-test("flags become what docker's parameters are in a TaskInfo", () => {
+test("converts flags to Docker parameters in the TaskInfo", () => {
   const flags = read(
     ...["--image", "app", "-v", "/a:/b:ro", "-v", "/c:/d", "-e", "X=1=2", "-w", "/w", "--cap-drop", "all"],
     ...["--privileged", "--memory-limit", "1g"],
@@ -40,7 +40,7 @@ test("flags become what docker's parameters are in a TaskInfo", () => {
   });
 });
 
-test("a plain process has variables, limits and links, and nothing else of a container", () => {
+test("a task without an image accepts only environment variables, limits and volumes", () => {
   const flags = read("-e", "PATH", "--memory-limit", "64", "-v", "/a:b");
   expect(slipIn(flags)).toBeNull();
   expect(containerParts(flags)).toEqual({
@@ -58,6 +58,6 @@ test.each([
   [["-e", "NO_SUCH_VARIABLE_HERE"], "NO_SUCH_VARIABLE_HERE"],
   [["--memory-limit", "1k"], "512m"],
   [["-w", "tmp"], "absolute"],
-])("%s is refused with what is expected", (words, expected) => {
+])("rejects %s and states the expected format", (words, expected) => {
   expect(() => read(...words)).toThrow(expected);
 });

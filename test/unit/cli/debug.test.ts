@@ -1,8 +1,10 @@
-// What the debugger answers about a log that was recorded, and that a slice of it gives the same states elsewhere.
+// The debugger on a recorded log, and on slices exported from it.
+
 import { execFile } from "node:child_process";
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { beginSession, type Reply, type Session } from "../../../src/cli/debug-session.ts";
@@ -15,7 +17,7 @@ import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { Cluster } from "../state/cluster.ts";
 
-const RECORDED = join(import.meta.dirname, "..", "..", "histories", "v5");
+const RECORDED = resolve("test/histories/v5");
 const opened: RecordedHistory[] = [];
 let folder: string;
 let session: Session;
@@ -43,7 +45,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-test("forth and back leads to the same entry, and the state with it", async () => {
+test("stepping forward and back returns to the same entry and state", async () => {
   const { last } = session.history.past;
   await say("goto 100");
   const digest = await say("print digest");
@@ -56,7 +58,7 @@ test("forth and back leads to the same entry, and the state with it", async () =
   expect((await say("step")).isNothing).toBe(true);
 });
 
-test("breakpoints stop both ways, and an order may be shortened", async () => {
+test("breakpoints trigger in both directions, and commands can be abbreviated", async () => {
   await say("goto first");
   await say("break AgentRegistered");
   const forth = await say("c");
@@ -68,7 +70,7 @@ test("breakpoints stop both ways, and an order may be shortened", async () => {
   await say("delete");
 });
 
-test("a bisection by hand ends where one by a condition does, and a word can be taken back", async () => {
+test("manual and automatic bisection find the same entry, and a mark can be changed", async () => {
   await say("bisect tasks > 0");
   const { at } = session;
   expect((await say("good last")).json).toMatchObject({ bad: null });
@@ -76,11 +78,11 @@ test("a bisection by hand ends where one by a condition does, and a word can be 
   let reply = await say("good first");
   while ("good" in (reply.json as object))
     reply = await say((await say("print tasks > 0")).json === true ? "bad" : "good");
-  expect(reply.lines).toContain("This one broke it.");
+  expect(reply.lines).toContain("This is the first bad entry.");
   expect(session.at).toBe(at);
 });
 
-test("an exported slice has the same states, to the byte, wherever it is opened", async () => {
+test("an exported slice reproduces the same states byte for byte", async () => {
   const file = join(folder, "slice.tepui");
   const { last } = session.history.past;
   await say("goto last");
@@ -95,7 +97,7 @@ test("an exported slice has the same states, to the byte, wherever it is opened"
   await expect(say(`export ${file}`)).rejects.toThrow("is there already");
 });
 
-test("a file whose unpacking was cut short is unpacked anew", async () => {
+test("unpacks a file again after an interrupted unpack", async () => {
   const file = join(folder, "cut-short.tepui");
   await say(`export ${file} 10 20`);
   const options = { pause: () => Promise.resolve(), onProgress: () => undefined };
@@ -107,7 +109,7 @@ test("a file whose unpacking was cut short is unpacked anew", async () => {
   await again.close();
 });
 
-/** Opened from a log on disk, which has what was done to the cluster. */
+/** Writes the cluster's log to disk and opens a session on it. */
 async function stored(cluster: Cluster, name: string): Promise<Session> {
   const { log } = await openLog({ disk: createNodeDisk(join(folder, name)), directory: "log" });
   const entries = cluster.entries().map((entry, i) => {
@@ -118,7 +120,7 @@ async function stored(cluster: Cluster, name: string): Promise<Session> {
   return await open(join(folder, name));
 }
 
-test("secrets in stores are not shown", async () => {
+test("hides secret values in stores", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const put = [{ key: "password", value: "sealed-text", secret: true }] as const;
@@ -133,14 +135,14 @@ test("secrets in stores are not shown", async () => {
 
 test.each([
   ["contine", "did you mean continue?"],
-  ["go 5", "may be goto or good"],
-  ["goto noon", "is no moment"],
+  ["go 5", "is ambiguous: goto or good"],
+  ["goto noon", "invalid position"],
   ["goto 99999999", "the log has entries"],
   ["show taks", "did you mean tasks?"],
   ["why nobody", "was called 'nobody' then"],
   ["bisect tasks >", "missing at its end"],
-  ["step none", "say how many"],
-])("%s is refused in words that help", async (line, words) => {
+  ["step none", "must be a positive integer"],
+])("rejects %s with a helpful message", async (line, words) => {
   const answer = await say(line).then(
     ({ lines }) => lines.join("\n"),
     (error: Error) => error.message,
@@ -148,18 +150,18 @@ test.each([
   expect(answer).toContain(words);
 });
 
-test("orders, names and columns are completed", async () => {
+test("completes commands, names and columns", async () => {
   expect((await completionsOf(session, "bi"))[0]).toEqual(["bisect "]);
   expect((await completionsOf(session, "print tasks.runn"))[0]).toEqual(["tasks.running "]);
 });
 
-test("a name that a terminal would obey is not completed", async () => {
+test("does not complete names that contain control characters", async () => {
   const cluster = new Cluster();
   for (const name of ["pi", "pi\u001b[2J"]) cluster.subscribe({ name });
   expect((await completionsOf(await stored(cluster, "names"), "why p"))[0]).toEqual(["pi "]);
 });
 
-test("what is neither a log nor a file of one is said so", async () => {
+test("rejects a path that is neither a data directory nor an exported log", async () => {
   const file = join(folder, "text");
   await writeFile(file, "no log");
   await expect(open(file)).rejects.toThrow("it is no exported log");
@@ -167,8 +169,8 @@ test("what is neither a log nor a file of one is said so", async () => {
   await expect(open(folder)).rejects.toThrow("give a master's data directory");
 });
 
-test("as a command: one order with its answer as data, or a line each from a pipe", async () => {
-  const command = join(import.meta.dirname, "..", "..", "..", "bin", "tepui.mjs");
+test("tepui debug runs one command with JSON output, or reads commands from a pipe", async () => {
+  const command = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
   const run = async (script: string): Promise<string> =>
     (await promisify(execFile)("sh", ["-c", script, command, RECORDED])).stdout;
   expect(JSON.parse(await run('"$0" debug "$1" print "events > 0" --json'))).toBe(true);

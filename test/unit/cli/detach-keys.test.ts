@@ -1,4 +1,4 @@
-// The keys by which a terminal is left.
+// The key sequence that detaches from a task.
 import { expect, test } from "vitest";
 import { KeyWatch, readKeys } from "../../../src/cli/detach-keys.ts";
 
@@ -7,7 +7,7 @@ function typed(watch: KeyWatch, text: string): readonly [rest: string, isLeaving
   return [Buffer.from(rest).toString(), isLeaving];
 }
 
-test("only the whole of them leaves; what looked like them goes on", () => {
+test("detaches only on the full sequence and forwards a partial match", () => {
   const watch = new KeyWatch(readKeys("ctrl-p,ctrl-q"));
   expect(typed(watch, "ls\x10")).toEqual(["ls", false]);
   expect(typed(watch, "x")).toEqual(["\x10x", false]);
@@ -15,7 +15,7 @@ test("only the whole of them leaves; what looked like them goes on", () => {
   expect(typed(watch, "\x11more")).toEqual(["", true]);
 });
 
-test("they are written as docker has them", () => {
+test("parses Docker's syntax", () => {
   expect([...readKeys("Ctrl-A, d")]).toEqual([1, 100]);
   expect(() => readKeys("shift-q")).toThrow("ctrl-p,ctrl-q");
 });

@@ -1,4 +1,4 @@
-// What `tepui agent` makes of the flags about the fetcher's cache.
+// The agent's fetcher cache flags.
 import { Command } from "commander";
 import { expect, test } from "vitest";
 import {
@@ -17,13 +17,13 @@ async function cacheOf(workDir: string, ...words: string[]): Promise<FetcherCach
   return fetcherCacheOf({ workDir, ...command.opts<Omit<FetcherFlags, "workDir">>() });
 }
 
-test("2 GB in the work folder, unless it is told otherwise in Mesos' forms", async () => {
+test("defaults to 2 GB in the work directory and accepts Mesos' size formats", async () => {
   expect(await cacheOf("/work")).toEqual({ folder: "/work/fetched", bytesMax: 2 * 1024 ** 3 });
   expect((await cacheOf("/work", "--fetcher-cache-size", "500MB")).bytesMax).toBe(500 * 1024 ** 2);
   await expect(cacheOf("/work", "--fetcher-cache-size", "much")).rejects.toThrow('such as "2GB"');
 });
 
-test("agents that are told the same folder keep apart, and out of what is in it", async () => {
+test("gives each agent its own subdirectory of a shared cache directory", async () => {
   const words = ["--fetcher-cache-dir", "/cache"];
   const [one, two] = [await cacheOf("/one", ...words), await cacheOf("/two", ...words)];
   expect(one.folder).toMatch(/^\/cache\/tepui-\w+$/);

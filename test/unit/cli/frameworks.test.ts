@@ -1,4 +1,4 @@
-// Which framework a name means, before it is ended.
+// Framework lookup for `tepui frameworks teardown`.
 import { expect, it } from "vitest";
 import { frameworkCalled } from "../../../src/cli/frameworks.ts";
 
@@ -11,15 +11,15 @@ const state = {
   completed_frameworks: [row("f-0", "old")],
 };
 
-it("a framework is meant by its id before any name, and by a name that no other has", () => {
+it("finds a framework by ID first, then by unique name", () => {
   expect(frameworkCalled("f-1", state).id).toBe("f-1");
   expect(frameworkCalled("web", state).id).toBe("f-1");
 });
 
-it("a name of several gives the choice, and one of none says so", () => {
+it("lists the candidates for an ambiguous name and reports an unknown one", () => {
   expect(() => frameworkCalled("batch", state)).toThrow(
-    "say which by its id: f-2 (away, 1 task), f-3 (connected, 1 task)",
+    "use an ID: f-2 (disconnected, 1 task), f-3 (connected, 1 task)",
   );
-  expect(() => frameworkCalled("old", state)).toThrow("has ended already");
+  expect(() => frameworkCalled("old", state)).toThrow("has already been removed");
   expect(() => frameworkCalled("we", state)).toThrow("tepui frameworks list");
 });

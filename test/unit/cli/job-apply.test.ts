@@ -1,9 +1,9 @@
-// What `tepui job apply` sends for a job that is there already.
+// The requests and previews of `tepui job apply`.
 import { expect, test } from "vitest";
 import { changeOf, goingOn, summaryOf } from "../../../src/cli/job-apply.ts";
 import { job, schedule } from "../frameworks/jobs/world.ts";
 
-test("an interval without a start goes on from where it began, unless its times are others", () => {
+test("an interval without a start time keeps its original start unless the interval changes", () => {
   const begun = "R/2026-12-24T18:00:00.000Z/PT1H";
   const sent = (interval: string) => {
     const { cron: _, ...times } = { ...schedule("* * * * *"), interval };
@@ -15,20 +15,20 @@ test("an interval without a start goes on from where it began, unless its times 
   expect(sent("R//PT2H")).toMatchObject([{ interval: "R//PT2H" }]);
 });
 
-test("the fields of what is new are those of its run", () => {
+test("the change for a new job lists the fields of its run", () => {
   const fields = changeOf(job("a"), undefined)?.fields ?? [];
   expect(fields).toContainEqual({ field: "cmd", after: "true" });
   expect(fields).toContainEqual({ field: "instances", after: 1 });
 });
 
-test("a preview says what a new job does, and when", () => {
+test("the preview summarizes a new job's command and schedule", () => {
   expect([
     summaryOf(job("a")),
     summaryOf(job("a", { run: { instances: 3 }, schedules: [schedule("0 3 * * *")] })),
     summaryOf(job("a", { dependencies: [{ id: "b" }] })),
   ]).toEqual([
-    "1 task of true, when it is asked for",
-    "3 tasks of true, by 0 3 * * * (UTC)",
+    "1 task of true, on demand",
+    "3 tasks of true, on schedule 0 3 * * * (UTC)",
     "1 task of true, after b",
   ]);
 });

@@ -1,11 +1,11 @@
-// Which of the logins that a user has counts for a cluster.
+// Selection of the saved login for a cluster.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keepLogin, loginAt } from "../../../src/cli/logins.ts";
 
-test("the newest login counts where another cluster has had the same masters before", async () => {
+test("uses the newest login if another cluster had the same master addresses", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-logins-"));
   vi.stubEnv("XDG_CONFIG_HOME", folder);
   onTestFinished(async () => {

@@ -1,18 +1,18 @@
-// What a task has written, as a terminal gets it, and where the last lines of it begin.
+// Escaping of task output on a terminal, and the start offset for `--tail`.
 import { expect, test } from "vitest";
 import { startOfLines } from "../../../src/cli/sandbox-file.ts";
 import { ShownText, shownText } from "../../../src/cli/shown-output.ts";
 
 const ESCAPE = "\u001b";
 
-test("colours stay, and what moves the cursor or sets a title is shown", () => {
+test("keeps colors but escapes sequences that move the cursor or set the title", () => {
   expect(shownText(`a\t${ESCAPE}[31mred${ESCAPE}[2J\nplain`)).toBe(
     `a\t${ESCAPE}[31mred\\u001b[2J${ESCAPE}[0m\nplain`,
   );
   expect(shownText("50 %\r100 %\r\ndone")).toBe("50 %\n100 %\ndone");
 });
 
-test("what comes in pieces is the same as what comes at once", () => {
+test("gives the same result for chunked and whole input", () => {
   const written = Buffer.from(`ü${ESCAPE}[1;32m€ok${ESCAPE}[0m\r\nnext`);
   const text = new ShownText();
   const shown = [...written].map((byte) => text.take(Uint8Array.of(byte))).join("") + text.end();
@@ -25,6 +25,6 @@ test.each([
   ["a\nb\nc\n", 3, null],
   ["\n\n\n", 2, 1],
   ["", 1, null],
-])("of %j the last %i lines begin at %s", (text, lines, at) => {
+])("in %j the last %i lines start at %s", (text, lines, at) => {
   expect(startOfLines(Buffer.from(text), lines)).toBe(at);
 });

@@ -1,16 +1,16 @@
-// What `tepui master` makes of its flags.
+// The flags of `tepui master`.
 import { expect, test } from "vitest";
 import { parseMembers } from "../../../src/cli/member-contacts.ts";
 import { shownOfMaster } from "../../../src/cli/shown-flags.ts";
 
-test("members are named with the addresses of Raft and API", () => {
+test("parses members with their Raft and API addresses", () => {
   expect(parseMembers(["m1=10.0.0.1:5052,10.0.0.1:5050", "m2=[::1]:1,h:2"])).toEqual([
     { id: "m1", raftAddress: "10.0.0.1:5052", apiAddress: "10.0.0.1:5050" },
     { id: "m2", raftAddress: "[::1]:1", apiAddress: "h:2" },
   ]);
 });
 
-test("what is no member is refused with what is wrong", () => {
+test("rejects an invalid member with the reason", () => {
   for (const text of ["", "m1", "m1=h:1", "m1=h:1,h:2,h:3", "=h:1,h:2"]) {
     expect(() => parseMembers([text]), text).toThrow("name=host:raft-port,host:api-port");
   }
@@ -18,7 +18,7 @@ test("what is no member is refused with what is wrong", () => {
   expect(() => parseMembers(["m1=h:1,h:2", "m1=h:3,h:4"])).toThrow("m1 is there twice");
 });
 
-test("flags are shown under names such as Mesos' and the older ones, without the secrets of URLs", () => {
+test("reports flags under both Mesos-style and former names, without credentials in URLs", () => {
   const flags = { exportRedis: "rediss://user:p@ss@redis:6379/0", port: 5050, plain: "redis://redis:6379" };
   expect(shownOfMaster(flags)).toEqual({
     export_redis: "rediss://***@redis:6379/0",

@@ -1,4 +1,4 @@
-// Moments as people say them, by a clock that stands at noon of the 21st of December here.
+// Parsing of log positions, with the clock fixed at noon local time on December 21.
 import { describe, expect, it } from "vitest";
 import { momentOf } from "../../../src/cli/moments.ts";
 
@@ -9,8 +9,8 @@ function local(day: number, hour: number, minute = 0, second = 0): number {
   return new Date(2026, 11, day, hour, minute, second).getTime();
 }
 
-describe("a moment", () => {
-  it("may be an index", () => {
+describe("a log position", () => {
+  it("can be an index", () => {
     expect(momentOf("120", NOW)).toEqual({ kind: "index", index: 120 });
   });
 
@@ -28,12 +28,12 @@ describe("a moment", () => {
     ["1h30m", NOW - 90 * MINUTE],
     ["2 days", NOW - 2 * 24 * 60 * MINUTE],
     [String(NOW), NOW],
-  ])("may be the time %s", (text, ms) => {
+  ])("can be the time %s", (text, ms) => {
     expect(momentOf(text, NOW)).toMatchObject({ kind: "time", ms });
   });
 
   it.each(["abc", "", "-5", "25:00", "2026-13-01", "2026-02-30", "10 months", "14:5", "1.5"])(
-    "%j is refused with what can be given",
+    "rejects %j and lists the valid forms",
     (text) => {
       expect(() => momentOf(text, NOW)).toThrow(/an index, 14:05, .* 10m/);
     },

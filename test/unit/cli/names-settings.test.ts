@@ -1,4 +1,4 @@
-// What people write for a master's names, and what they hear if it is wrong.
+// Parsing and validation of the master's DNS flags.
 import { Command } from "commander";
 import { expect, test } from "vitest";
 import { type NamesFlags, namesOf, namesSettings } from "../../../src/cli/names-settings.ts";
@@ -11,7 +11,7 @@ async function parsed(...words: readonly string[]): Promise<NamesFlags> {
   return command.opts<NamesFlags>();
 }
 
-test("settings of names are read as people write them", async () => {
+test("parses the DNS flags leniently", async () => {
   expect(namesOf(await parsed())).toBeNull();
   const words = ["--dns-port", "53", "--dns-domain", ".Prod.Mesos.", "--dns-ip-sources", "Host, netinfo"];
   expect(namesOf(await parsed(...words, "--dns-forwarders", "10.0.0.2, [fd00::1]:5353"))).toEqual({
@@ -37,11 +37,11 @@ test.each([
   ["--dns-domain", "a b", "a domain such as mesos"],
   ["--dns-forwarders", "dns.example", "no address in figures"],
   ["--dns-ip-sources", "netinfo,moon", '"moon" is none of netinfo, host, mesos, docker'],
-])("%s %s is refused with the reason", async (flag, value, reason) => {
+])("rejects %s %s with the reason", async (flag, value, reason) => {
   await expect(parsed(flag, value)).rejects.toThrow(reason);
 });
 
-test("HTTP alone is refused", async () => {
+test("rejects --dns-http-port without --dns-port", async () => {
   const flags = await parsed("--dns-http-port", "8123");
   expect(() => namesOf(flags)).toThrow("--dns-http-port goes with --dns-port");
 });

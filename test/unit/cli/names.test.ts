@@ -1,11 +1,11 @@
-// What `tepui names` makes of the list that a master gives.
+// The output of `tepui dns ls`.
 import { expect, test } from "vitest";
 import { namesIn, namesTable } from "../../../src/cli/names.ts";
 
 const record = (name: string, host: string) =>
   ({ name: `${name}.mesos.`, host, rtype: host.includes(":") ? "SRV" : "A" }) as const;
 
-test("instances are gathered under their name, with the ports that are open there", () => {
+test("groups instances by name, with their ports", () => {
   const instance = (hash: string, ip: string, port: number) => ({
     records: [
       record("web.marathon", ip),

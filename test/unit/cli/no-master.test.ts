@@ -1,10 +1,10 @@
-// What a command says where no master answers.
+// The error when no master is reachable.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { fetchAnyStatus } from "../../../src/cli/client/masters.ts";
 
-test("what is wrong with all masters is said once", async () => {
+test("reports a failure that all masters share only once", async () => {
   const servers = [1, 2].map(() =>
     createServer((_request, response) => response.writeHead(400).end("speak HTTPS\n")),
   );

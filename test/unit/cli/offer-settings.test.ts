@@ -1,4 +1,4 @@
-// Flags about offers, in Mesos' forms.
+// The master's offer flags, in Mesos' formats.
 import { expect, test } from "vitest";
 import {
   type OfferFlags,
@@ -10,13 +10,13 @@ import {
 import { LISTED_ROLES_MAX } from "../../../src/state/limits.ts";
 import { DEFAULT_POLICY } from "../../../src/state/policy.ts";
 
-test("the least offer is alternatives of amounts", () => {
+test("parses the minimum allocatable resources as a list of alternatives", () => {
   expect(parseMinimum("cpus:0.01|mem:32")).toEqual([{ cpus: 10 }, { mem: 32_000 }]);
   expect(parseMinimum("cpus:1;mem:64| gpus:1")).toEqual([{ cpus: 1_000, mem: 64_000 }, { gpus: 1_000 }]);
   expect(parseMinimum("")).toEqual([]);
 });
 
-test("what is no amount is refused", () => {
+test("rejects invalid amounts", () => {
   expect(() => parseMinimum("cpus")).toThrow("'cpus' is not of the form name:value");
   expect(() => parseMinimum("cpus:1|ports:[1-2]")).toThrow("ports must be a number");
 });
@@ -37,7 +37,7 @@ const flags: OfferFlags = {
   offerConstraintsRe2MaxProgramSize: 7,
 };
 
-test("listed roles are names of roles; none are listed unless it is asked for", () => {
+test("validates the role allowlist, which is unset by default", () => {
   expect(policyOfFlags(flags).listedRoles).toBeNull();
   expect(policyOfFlags({ ...flags, roles: " eng/ads, dev,dev" }).listedRoles).toEqual(
     new Set(["eng/ads", "dev"]),
@@ -48,7 +48,7 @@ test("listed roles are names of roles; none are listed unless it is asked for", 
   expect(() => policyOfFlags({ ...flags, roles: many })).toThrow(String(LISTED_ROLES_MAX));
 });
 
-test("the policy is that of the flags; no name is excluded from fair shares unless it is named", () => {
+test("builds the policy from the flags and excludes no resource from fair sharing by default", () => {
   expect(policyOfFlags(flags)).toEqual({
     ...DEFAULT_POLICY,
     minimum: [],
@@ -64,7 +64,7 @@ test("the policy is that of the flags; no name is excluded from fair shares unle
   });
 });
 
-test("optimistic offers are made only if it is asked for; seconds may have fractions, and be none", () => {
+test("disables optimistic offers by default, and accepts fractional and zero seconds", () => {
   expect(policyOfFlags(flags).optimisticAfterMs).toBeNull();
   expect(policyOfFlags({ ...flags, optimisticOffersAfter: 0 }).optimisticAfterMs).toBe(0);
   expect(policyOfFlags({ ...flags, optimisticOffersAfter: 2.5 }).optimisticAfterMs).toBe(2_500);

@@ -1,4 +1,4 @@
-// What `tepui quota`, `weights` and `roles` make of words and answers, and how they speak to masters that come and go.
+// Parsing and output of `tepui quota`, `weights` and `roles`, and retries across leader changes.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
@@ -10,7 +10,7 @@ import { type RoleView, rolesTable } from "../../../src/cli/roles.ts";
 import { parseWeight } from "../../../src/cli/weights.ts";
 
 describe("amounts", () => {
-  it("are read as resources are written, and shown the same way", () => {
+  it("are parsed and formatted in resource syntax", () => {
     const amounts = parseAmounts("cpus:2.5;mem:1024");
     expect(amounts).toEqual({ cpus: 2.5, mem: 1_024 });
     expect([amountsText(amounts), amountsText({})]).toEqual(["cpus:2.5; mem:1024", "-"]);
@@ -21,20 +21,20 @@ describe("amounts", () => {
     ["cpus", "'cpus' is not of the form name:value"],
     ["ports:[1-2]", "ports must be a number"],
     ["cpus(web):1", "cpus must not be reserved"],
-  ])('"%s" is refused in words that help', (text, words) => {
+  ])('rejects "%s" with a helpful message', (text, words) => {
     expect(() => parseAmounts(text)).toThrow(words);
   });
 });
 
 describe("weights", () => {
-  it("are gathered, role by role", () => {
+  it("are collected per role", () => {
     expect(parseWeight("eng/ads=0.125", parseWeight("web=2"))).toEqual([
       { role: "web", weight: 2 },
       { role: "eng/ads", weight: 0.125 },
     ]);
   });
 
-  it.each(["web", "web=", "=2", "web=0", "web=-1", "web=1.0001", "web=x"])("%s is refused", (text) => {
+  it.each(["web", "web=", "=2", "web=0", "web=-1", "web=1.0001", "web=x"])("rejects %s", (text) => {
     expect(() => parseWeight(text)).toThrow("is not of the form role=weight");
   });
 });
@@ -50,7 +50,7 @@ describe("tables", () => {
     quota: { guarantee: {}, limit: {} },
   };
 
-  it("of roles leave out columns in which nobody has anything", () => {
+  it("of roles omit empty columns", () => {
     expect(rolesTable([role])).toEqual([
       "ROLE  WEIGHT  FRAMEWORKS  ALLOCATED",
       "web   2       1           cpus:1",
@@ -59,7 +59,7 @@ describe("tables", () => {
     expect(rolesTable([role, limited]).at(-1)).toBe("db    2       1           -          mem:64");
   });
 
-  it("of quotas say what is consumed", () => {
+  it("of quotas show the consumed resources", () => {
     const quota = { role: "web", guarantees: {}, limits: { cpus: 4 }, consumed: { cpus: 1, mem: 32 } };
     expect(quotaTable([quota])).toEqual([
       "ROLE  GUARANTEED  LIMIT   CONSUMED",
@@ -68,14 +68,14 @@ describe("tables", () => {
   });
 });
 
-it("a refusal keeps the master's words and names this command's flags", () => {
+it("a rejection keeps the master's message but names the CLI's flags", () => {
   expect(refusalText("Invalid QuotaConfig: it exceeds (use 'force' flag to bypass this check)")).toBe(
     "it exceeds (set it all the same with --force)",
   );
   expect(refusalText("Role 'x' has no quota set")).toContain("tepui quota list");
 });
 
-describe("an order", () => {
+describe("an operator call", () => {
   const servers: Server[] = [];
   afterEach(() => {
     for (const server of servers.splice(0)) {
@@ -84,7 +84,7 @@ describe("an order", () => {
     }
   });
 
-  /** A master that says that it leads, and answers calls with these in turn; null cuts the connection. */
+  /** A fake leader that sends these responses in order. Null drops the connection. */
   async function master(...answers: (readonly [number, string] | null)[]) {
     const calls: string[] = [];
     const server = createServer((request, response) => {
@@ -108,23 +108,23 @@ describe("an order", () => {
   const twice = { idempotent: true, checkWith: "look" };
   const once = { idempotent: false, checkWith: "tepui quota list" };
 
-  it("is said again to whoever leads then, if that does no harm", async () => {
+  it("is retried on the new leader if it is idempotent", async () => {
     const { patience, calls } = await master([307, ""], [503, "lost"], null, [200, ""]);
     await operatorUpdate({ type: "X" }, patience, twice);
     expect(calls).toEqual(Array.from({ length: 4 }, () => '{"type":"X"}'));
   });
 
-  it("that must not be said twice says how to look whether it was done", async () => {
+  it("that is not idempotent fails with the command for checking the outcome", async () => {
     const { patience } = await master([307, ""], null);
     await expect(operatorUpdate({}, patience, once)).rejects.toThrow("check with `tepui quota list`");
   });
 
-  it("that is refused fails with the master's words", async () => {
+  it("that is rejected fails with the master's message", async () => {
     const { patience } = await master([400, "no such role"]);
     await expect(operatorUpdate({}, patience, twice)).rejects.toThrow(new RejectedError("no such role"));
   });
 
-  it("that asks only is asked again", async () => {
+  it("that is read-only is retried", async () => {
     const { patience } = await master(null, [503, ""], [200, '{"a":1}']);
     expect(await operatorQuery({}, patience)).toEqual({ a: 1 });
   });

@@ -1,19 +1,19 @@
-// The address that `tepui up` prints opens in a browser, whoever leads.
+// The web UI address that `tepui up` prints must work in a browser regardless of which master leads.
 import { expect, test } from "vitest";
 import { BLOCKED_PORTS, pagesOf } from "../../../src/cli/pages-address.ts";
 
 const MASTERS = [5050, 5060, 5070].map((port) => `127.0.0.1:${port}`);
 
-test("it is neither the leader's nor at a port that browsers refuse", () => {
+test("avoids the leader and the ports that browsers block", () => {
   const ports = MASTERS.map((leader) => new URL(pagesOf(MASTERS, leader)).port);
   expect(ports).toEqual(["5070", "5050", "5050"]);
 });
 
-test("it is the leader's where no other will do", () => {
+test("falls back to the leader if no other master is usable", () => {
   expect(pagesOf(MASTERS.slice(0, 2), "127.0.0.1:5050")).toBe("http://127.0.0.1:5050/ui/");
 });
 
-test("Node's fetch, which follows the same standard, refuses each of those ports before it dials", async () => {
+test("Node's fetch, which follows the same standard, blocks each of those ports before connecting", async () => {
   const dispatcher = {
     dispatch() {
       throw new Error("it dials");

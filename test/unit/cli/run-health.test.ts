@@ -1,4 +1,4 @@
-// `tepui run --health-…`: docker's words, and what a framework's author writes for the same.
+// The Docker-style `--health-*` flags, and the equivalent SDK health checks.
 import { Command } from "commander";
 import { expect, test } from "vitest";
 import {
@@ -19,7 +19,7 @@ async function flagsOf(...words: readonly string[]): Promise<HealthFlags> {
   return command.opts<HealthFlags>();
 }
 
-test("flags of docker become a health check of Mesos", async () => {
+test("converts Docker's flags to a Mesos health check", async () => {
   const { healthCheck } = healthOf(
     await flagsOf(
       "--health-cmd",
@@ -40,13 +40,13 @@ test("flags of docker become a health check of Mesos", async () => {
   });
 });
 
-test("a number is of seconds, and a zero stands for docker's default", async () => {
+test("treats a plain number as seconds and zero as Docker's default", async () => {
   const flags = await flagsOf("--health-cmd", "true", "--health-interval", "5", "--health-timeout", "0s");
   expect(healthOf(flags).healthCheck).toMatchObject({ intervalSeconds: 5, timeoutSeconds: 30 });
   expect(healthOf(await flagsOf())).toEqual({});
 });
 
-test("what cannot be meant is refused", async () => {
+test("rejects invalid values and combinations", async () => {
   await expect(flagsOf("--health-retries", "3")).rejects.toThrow("--health-retries <n> needs --health-cmd");
   await expect(flagsOf("--health-cmd", " ")).rejects.toThrow("needs --health-cmd with a command");
   await expect(flagsOf("--health-cmd", "true", "--health-interval", "soon")).rejects.toThrow(
@@ -55,7 +55,7 @@ test("what cannot be meant is refused", async () => {
   await expect(flagsOf("--health-cmd", "true", "--health-retries", "-1")).rejects.toThrow("whole number");
 });
 
-test("other questions of the SDK", () => {
+test("builds the SDK's other health check types", () => {
   expect(healthCheckOf({ http: { port: 80, path: "/health" }, failures: 5 })).toEqual({
     type: "HTTP",
     http: { port: 80, path: "/health" },

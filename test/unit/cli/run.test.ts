@@ -1,9 +1,9 @@
-// What `tepui run` tells the master of itself.
+// The offer preferences that `tepui run` sends to the master.
 import { expect, onTestFinished, test } from "vitest";
 import { runCommand } from "../../../src/cli/run.ts";
 import { ScriptedMaster } from "../frameworks/scripted-master.ts";
 
-test("the smallest offer that its task fits into, so that tepui why knows what it waits for", async () => {
+test("declares the smallest offer that fits its task, so that tepui why can explain a wait", async () => {
   const master = await new ScriptedMaster().start();
   onTestFinished(() => master.close());
   master.refuseWith = { status: 403, text: "not today" };

@@ -1,4 +1,4 @@
-// Files that say what shall run, as people write them.
+// Parsing of service definition files.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ test.each([
   expect(await itemsIn(name, text)).toEqual(expected);
 });
 
-test("texts of the environment and of labels stay as they are written", async () => {
+test("keeps environment and label values exactly as written", async () => {
   const yaml =
     "id: a\nenv:\n  VERSION: 1.10\n  ON: true\n  SECRET: {secret: s}\nlabels: {n: 007}\ncpus: 0.50\n";
   expect(await itemsIn("env.yaml", yaml)).toEqual([
@@ -61,6 +61,6 @@ test.each([
   ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: no JSON: /],
   ["empty.yaml", "# nothing\n", /empty\.yaml is empty/],
   ["text.yaml", "hello", /neither an app nor a pod nor a group/],
-])("%s is refused with its place", async (name, text, message) => {
+])("rejects %s and reports the location", async (name, text, message) => {
   await expect(itemsIn(name, text)).rejects.toThrow(message);
 });

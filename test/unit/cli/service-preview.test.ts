@@ -1,4 +1,4 @@
-// What `tepui service apply --dry-run` says, and the app that `tepui service run` makes of its flags.
+// The output of `tepui service apply --dry-run`, and the app that `tepui service run` builds from flags.
 import { expect, test } from "vitest";
 import { previewLines, previewOf, type Situation } from "../../../src/cli/service-preview.ts";
 import { appOf } from "../../../src/cli/service-run.ts";
@@ -16,7 +16,7 @@ function item(body: Readonly<Record<string, unknown>>, kind: "app" | "group" = "
   return { kind, body, place: "f.json" };
 }
 
-test("says what changes, is new and is deleted, and what is ignored", () => {
+test("reports changed, new, deleted and ignored items", () => {
   const items = [
     item({ id: "web", cmd: "sleep 8", env: { A: "1", B: "2" }, cpu: 1 }),
     item(
@@ -34,7 +34,7 @@ test("says what changes, is new and is deleted, and what is ignored", () => {
   ]);
 });
 
-test("of a list of the same length it names what changes in it", () => {
+test("reports the changed elements of a list whose length is the same", () => {
   const ports = (name: string) => ({ portDefinitions: [{ port: 10_000, name }] });
   const renamed = item({ id: "web", cmd: "sleep 9", env: { A: "1" }, ...ports("http") });
   expect(previewLines(previewOf([renamed], situation()))).toEqual([
@@ -43,15 +43,15 @@ test("of a list of the same length it names what changes in it", () => {
   ]);
 });
 
-test("a port that was given out is no change", () => {
+test("does not report an assigned port as a change", () => {
   const same = item({ id: "web", cmd: "sleep 9", env: { A: "1" } });
   expect(previewLines(previewOf([same], situation()))).toEqual(["nothing changes"]);
 });
 
-test("all that is wrong is said at once", () => {
+test("reports all validation errors at once", () => {
   const items = [item({ id: "A B", cmd: "sleep 9", cpus: "1" }), item({ id: "b" })];
   expect(() => previewOf(items, situation())).toThrow(
-    /f\.json: \/id: has characters .*; \/cpus: must be a number\nf\.json: AppDefinition must either/,
+    /f\.json: \/id: contains invalid characters; \/cpus: must be a number\nf\.json: AppDefinition must either/,
   );
 });
 
@@ -65,7 +65,7 @@ const flags = {
   healthStartPeriod: 0,
 };
 
-test("flags become an app in a container, reached at a port of its agent", () => {
+test("converts flags to a containerized app with a host port mapping", () => {
   const publish = [{ container: 80, protocol: "tcp" as const }];
   expect(
     appOf("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }),
@@ -78,7 +78,7 @@ test("flags become an app in a container, reached at a port of its agent", () =>
   });
 });
 
-test("without an image it runs on the agent, at ports that it is told", () => {
+test("without an image, runs on the host with dynamically assigned ports", () => {
   const publish = [{ container: 80, host: 8000, protocol: "tcp" as const }];
   const app = appOf("web", ["python3", "-m", "http.server"], { ...flags, publish, env: ["A=b=c"] });
   expect(app).toMatchObject({

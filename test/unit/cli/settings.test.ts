@@ -1,4 +1,4 @@
-// Where a setting comes from: flag, else environment, else config file, else default; and what is refused.
+// Precedence of settings (flag, environment, settings file, default) and their validation.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -50,7 +50,7 @@ async function saved(name: string, content: string | Uint8Array): Promise<string
   return file;
 }
 
-/** The settings that a run with these words sees. @throws CommanderError */
+/** Returns the settings that a command receives for these arguments. @throws CommanderError */
 async function seen(...words: string[]): Promise<Record<string, unknown>> {
   let flags: Record<string, unknown> = {};
   const command = new Command("test").exitOverride().configureOutput({ writeErr: () => undefined });
@@ -61,7 +61,7 @@ async function seen(...words: string[]): Promise<Record<string, unknown>> {
   return flags;
 }
 
-test("the flag wins over the environment, that over the file, that over the default", async () => {
+test("a flag overrides the environment, which overrides the file, which overrides the default", async () => {
   expect(await seen()).toMatchObject({ port: 1, logLevel: "info" });
   const file = await config({ port: 2, "log-level": "warn" });
   expect(await seen("--config", file)).toMatchObject({ port: 2, logLevel: "warn" });
@@ -71,7 +71,7 @@ test("the flag wins over the environment, that over the file, that over the defa
   expect(await seen("--port", "4", "--log-level", "info")).toMatchObject({ port: 4, logLevel: "info" });
 });
 
-test("lists: repeated flags add up, one value may hold several, the default goes once one is given", async () => {
+test("lists accept repeated flags and separators, and any value replaces the default", async () => {
   expect(await seen()).toMatchObject({ master: ["127.0.0.1:5050"], member: ["a,1"] });
   expect(await seen("--master", "a:1,b:2", "--master", "c:3")).toMatchObject({
     master: ["a:1", "b:2", "c:3"],
@@ -84,12 +84,12 @@ test("lists: repeated flags add up, one value may hold several, the default goes
   expect(await seen("--master", "f:6")).toMatchObject({ master: ["f:6"] });
 });
 
-test("lists in the file are lists or texts", async () => {
+test("lists in the file can be arrays or strings", async () => {
   const list = await config({ master: ["a:1", "b:2"], member: "a,1;b,2" });
   expect(await seen("--config", list)).toMatchObject({ master: ["a:1", "b:2"], member: ["a,1", "b,2"] });
 });
 
-test("switches in environment and file say yes or no", async () => {
+test("boolean settings accept yes and no values in the environment and the file", async () => {
   expect((await seen()).once).toBeUndefined();
   for (const [text, value] of [
     ["true", true],
@@ -140,13 +140,13 @@ test.each([
   ["in UTF-16, the other way round", utf16(BY_HAND).swap16()],
   ["in UTF-16 without a mark", utf16(BY_HAND).subarray(2)],
   ["as people write it", Buffer.from(BY_HAND)],
-])("a file saved %s is read like the clean one", async (_, content) => {
+])("a file saved %s is parsed like a clean one", async (_, content) => {
   const expected = { ...(await seen("--config", await config(CLEAN))) };
   expect(expected).toMatchObject({ port: 7, master: ["a:1", "[::1]:5050"], workDir: "/srv/zürich" });
   expect(await seen("--config", await saved("config.json", content))).toEqual(expected);
 });
 
-test("texts may be booleans, numbers, lists and objects in the file", async () => {
+test("string settings accept booleans, numbers, arrays and objects in the file", async () => {
   const domain = { fault_domain: { region: { name: "eu" }, zone: { name: "eu-1" } } };
   const cpus = [{ name: "cpus", type: "SCALAR", scalar: { value: 2 } }];
   const file = await config({
@@ -168,7 +168,7 @@ test("texts may be booleans, numbers, lists and objects in the file", async () =
   });
 });
 
-test("long values may stand in files of their own, as lines or JSON", async () => {
+test("long values can be read from separate files, as lines or JSON", async () => {
   const lines = await saved("resources", "# of this rack\r\n\r\n cpus:2; \r\nmem:1024;disk:5 # MB\r\n");
   const json = await saved("resources.json", '\ufeff// all\n[{"name": "cpus",},]');
   const weights = await saved("weights", utf16("dev=2\nweb=1,ops=3\n"));
@@ -203,20 +203,20 @@ test.each([
   ["an address that is none", '{\n"master": "a:b"}', /:2: "master": "a:b" is not an address/],
   ["a list as the whole", [], /holds no JSON object/],
   ["no JSON", '{"port": 1\n"once": true}', /config.json:2: no JSON: invalid character/],
-])("the file is refused with %s", async (_, content, message) => {
+])("rejects a file with %s", async (_, content, message) => {
   await expect(seen("--config", await config(content))).rejects.toThrow(message);
 });
 
-test("a file in a code page is refused with the line", async () => {
+test("rejects a file in a legacy encoding and reports the line", async () => {
   const latin = Buffer.from('{"port": 1,\n"work-dir": "/srv/zürich"}', "latin1");
   await expect(seen("--config", await saved("c.json", latin))).rejects.toThrow(/c.json:2: not UTF-8/);
 });
 
-test("a file that is not there is refused", async () => {
+test("rejects a missing file", async () => {
   await expect(seen("--config", join(folder, "none.json"))).rejects.toThrow(/ENOENT/);
 });
 
-test("numbers are read to the letter", () => {
+test("parses numbers strictly", () => {
   const port = wholeNumber(1, 9);
   expect(port("7")).toBe(7);
   expect(port(" 7\t")).toBe(7);
@@ -228,7 +228,7 @@ test("numbers are read to the letter", () => {
   }
 });
 
-test("the help has each default, also one that is no value", () => {
+test("the help shows every default, including descriptive ones", () => {
   const help = withSettings(new Command("test"), [
     { flags: "--port <n>", description: "where", default: 1 },
     { flags: "--role <role>", description: "whose", defaultText: "that of the services" },

@@ -1,4 +1,4 @@
-// What `tepui setup` refuses before it has made anything, and what it renews.
+// Validation and certificate renewal in `tepui setup`.
 import { X509Certificate } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { setupCommand } from "../../../src/cli/setup.ts";
 
-test("no machine is called as a folder that holds the keys of all", async () => {
+test("rejects a host with the same name as the directory that holds the cluster's keys", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   for (const name of ["authority", "admin", "Admin", "machines.json"]) {
@@ -16,7 +16,7 @@ test("no machine is called as a folder that holds the keys of all", async () => 
   expect(await readdir(folder)).toEqual([]);
 });
 
-test("certificates are renewed for all machines, and nothing else of theirs is touched", async () => {
+test("renews the certificates of all hosts and leaves their other files unchanged", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-setup-renew-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const trial = join(folder, "trial");
@@ -35,7 +35,7 @@ test("certificates are renewed for all machines, and nothing else of theirs is t
   await setup("--agents", "10.0.0.1");
   printed.mockClear();
   await setup("--renew");
-  // The master was there before it had to share its machine.
+  // The master was set up before an agent was added to its host.
   expect(printed.mock.calls.join("")).toMatch(
     /m1\/\{tls,raft,services\}\.\{pem,key\} root@10\.0\.0\.1:\/etc\/tepui\/\n.*a2\/tls\.\* root@10\.0\.0\.1:\/etc\/tepui-agent\/\n/s,
   );
@@ -45,7 +45,7 @@ test("certificates are renewed for all machines, and nothing else of theirs is t
   expect(new X509Certificate(after[0] ?? "").verify(authority.publicKey)).toBe(true);
 });
 
-test("a master that is added later gets the credentials of the others, or none if they have none", async () => {
+test("a master that is added later gets the same credentials as the others, if they have any", async () => {
   const parent = await mkdtemp(join(tmpdir(), "tepui-setup-password-"));
   onTestFinished(() => rm(parent, { recursive: true }));
   const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
@@ -59,7 +59,7 @@ test("a master that is added later gets the credentials of the others, or none i
   await add("10.0.0.2");
   for (const master of ["m1", "m2"])
     expect(await read(`${master}/credentials`)).toContain(`admin ${password} admin`);
-  // As in a directory from before setup made passwords.
+  // Simulates a directory from a release in which setup generated no passwords.
   await rm(join(parent, "c/authority/credentials"));
   await add("10.0.0.3");
   expect(JSON.parse(await read("m3/master.json"))).not.toHaveProperty("credentials");

@@ -1,4 +1,4 @@
-// Which jars are in a Spark before and after `tepui spark setup`.
+// The jars in a Spark distribution before and after `tepui spark setup`.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ async function jars(): Promise<readonly string[]> {
   return (await readdir(join(home, "jars"))).sort();
 }
 
-test("the driver takes the place of Mesos' own, and gives it back", async () => {
+test("replaces Mesos' jar with the driver, and restores it on undo", async () => {
   const before = [
     "mesos-1.4.3-shaded-protobuf.jar",
     "spark-core_2.12-3.5.1.jar",
@@ -42,14 +42,14 @@ test("the driver takes the place of Mesos' own, and gives it back", async () => 
   expect(await jars()).toEqual(before);
 });
 
-test("a newer driver takes the place of an older one", async () => {
+test("replaces an older driver with a newer one", async () => {
   await withJars("spark-core_2.12-3.5.1.jar", "tepui-mesos-0.1.0-shaded-protobuf.jar");
   await setUpSpark(home, driver);
   expect(await jars()).toEqual(["spark-core_2.12-3.5.1.jar", "tepui-mesos-0.2.0-shaded-protobuf.jar"]);
   expect(await readFile(join(home, "jars", "tepui-mesos-0.2.0-shaded-protobuf.jar"), "utf8")).toBe("ours");
 });
 
-test("what cannot be set up is left alone, and the reason said", async () => {
+test("leaves an unsupported directory unchanged and reports why", async () => {
   await expect(setUpSpark(home, driver)).rejects.toThrow("is no folder of a Spark");
   await withJars("spark-core_2.13-4.0.0.jar");
   await expect(setUpSpark(home, driver)).rejects.toThrow("take a 3.5");

@@ -1,4 +1,4 @@
-// What `tepui run` says when it cannot show what a task has written.
+// The messages of `tepui run` when it cannot read a task's output.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
@@ -7,7 +7,7 @@ import type { Offer } from "../../../src/frameworks/sdk/index.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
-test("an agent that cannot be reached is named; one that has no such file is not", async () => {
+test("reports an unreachable agent but not a missing file", async () => {
   const server = createServer((_, response) => response.writeHead(404).end("no such file"));
   await new Promise<void>((resolve) => server.listen(0, "::1", resolve));
   const { port } = server.address() as AddressInfo;

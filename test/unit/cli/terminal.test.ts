@@ -1,6 +1,7 @@
-// Names that programs chose reach people as text: nothing in them steers the terminal, hides or looks like another line.
+// Untrusted names are escaped, so that they cannot control the terminal, hide text or fake a line.
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { table } from "../../../src/cli/table.ts";
 import { print, printJson, visible } from "../../../src/cli/terminal.ts";
@@ -15,7 +16,7 @@ function printed(say: () => void): string {
   }
 }
 
-describe("text on the terminal", () => {
+describe("terminal output", () => {
   it.each([
     ["\u001b[31mred\u0007", "\\u001b[31mred\\u0007"],
     ["one\ntwo\r\u2028", "one\\u000atwo\\u000d\\u2028"],
@@ -23,11 +24,11 @@ describe("text on the terminal", () => {
     ["a\u200bb\u00ad\ufeff\u{e0041}", "a\\u200bb\\u00ad\\ufeff\\udb40\\udc41"],
     ["half \ud800 of a pair", "half \\ud800 of a pair"],
     ["größer 大きい 👩‍👩‍👧 ❤️ 👍🏽", "größer 大きい 👩‍👩‍👧 ❤️ 👍🏽"],
-  ])("%j is shown as %s", (text, shown) => {
+  ])("renders %j as %s", (text, shown) => {
     expect(visible(text)).toBe(shown);
   });
 
-  it("has one line for each line that is printed, and columns of what is shown", () => {
+  it("keeps each line on one line and aligns columns on the escaped text", () => {
     const rows = table(
       ["NAME", "N"],
       [
@@ -40,7 +41,7 @@ describe("text on the terminal", () => {
     );
   });
 
-  it("is JSON with the true value where JSON is asked for", () => {
+  it("preserves the original value in JSON output", () => {
     const name = 'a\\\u202e\u001b[0m"\n\u{e0041}';
     const json = printed(() => printJson({ name }));
     expect(JSON.parse(json)).toEqual({ name });
@@ -49,24 +50,26 @@ describe("text on the terminal", () => {
 });
 
 /** Prints the version before anything else is loaded. */
-const BEFORE_ALL = "main.ts";
+const BEFORE_ALL = new URL("../../../src/cli/main.ts", import.meta.url);
 /**
- * A session's terminal is the task's, as with ssh: escape codes are what it is for. What tasks have written, and frameworks keep, is copied as it is to a
- * pipe, and on a terminal made visible by itself.
+ * Sessions pass escape codes through, like ssh. Task output and store values are copied unchanged to a pipe, and these
+ * files escape them for a terminal themselves.
  */
 const OUTPUT_OF_TASKS = [
-  "session.ts",
-  "attached-task.ts",
-  "copied-file.ts",
-  "shown-output.ts",
-  "service-logs.ts",
-  "store.ts",
+  new URL("../../../src/cli/session.ts", import.meta.url),
+  new URL("../../../src/cli/attached-task.ts", import.meta.url),
+  new URL("../../../src/cli/copied-file.ts", import.meta.url),
+  new URL("../../../src/cli/shown-output.ts", import.meta.url),
+  new URL("../../../src/cli/service-logs.ts", import.meta.url),
+  new URL("../../../src/cli/store.ts", import.meta.url),
 ];
 
-it("no command writes to the terminal by another way", () => {
-  const folder = join(import.meta.dirname, "../../../src/cli");
-  const others = readdirSync(folder).filter(
-    (file) => !["terminal.ts", BEFORE_ALL, ...OUTPUT_OF_TASKS].includes(file),
+it("no other file writes to the terminal directly", () => {
+  const folder = dirname(fileURLToPath(BEFORE_ALL));
+  const terminal = new URL("../../../src/cli/terminal.ts", import.meta.url);
+  const allowed = [terminal, BEFORE_ALL, ...OUTPUT_OF_TASKS].map((url) => fileURLToPath(url));
+  const others = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter(
+    (file) => file.endsWith(".ts") && !allowed.includes(join(folder, file)),
   );
   const writing = others.filter((file) =>
     /\.write\(|console\./.test(readFileSync(join(folder, file), "utf8")),

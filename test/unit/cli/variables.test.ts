@@ -1,4 +1,4 @@
-// No environment variable means two things, and no error message repeats a credential.
+// No environment variable has two meanings, and no error message contains a credential.
 import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
 import { refusalText } from "../../../src/cli/client/services.ts";
@@ -34,7 +34,7 @@ test.each([
   ["--join", "join", { TEPUI_JOIN: "an-invitation" }, "TEPUI_MASTER_JOIN"],
   ["--join <invitation>", "join", { TEPUI_JOIN: "an-invitation" }, "TEPUI_JOIN"],
 ])(
-  "an old variable counts only where it is meant for the flag: %s %s %j",
+  "a former variable name applies only where it is meant for the flag: %s %s %j",
   (flags, name, environment, expected) => {
     expect(variableOf(flags, name, environment)).toBe(expected);
   },

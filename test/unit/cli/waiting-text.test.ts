@@ -1,4 +1,4 @@
-// What `tepui run` says while its task waits: by the report that the leader gives of the real allocator.
+// The messages of `tepui run` while its task is pending, based on reports from the real allocator.
 import { expect, it } from "vitest";
 import { waitingFor } from "../../../src/cli/waiting-text.ts";
 import { type AgentId, asId, asMillis, type FrameworkId } from "../../../src/kernel/ids.ts";
@@ -63,7 +63,7 @@ it.each<[string, Report]>([
   expect(waitingFor(given)?.text).toBe(text);
 });
 
-it("nothing is said while an offer is on its way", () => {
+it("prints nothing while an offer is in flight", () => {
   const offered: Partial<Agent> = { verdict: { kind: "offered", parts: [] } };
   expect(waitingFor(report("cpus:1", { lacksFree: "cpus:1", holders: [holder("a")] }, offered))).toBeNull();
 });

@@ -1,13 +1,14 @@
-// What is shown again and again, and who gets colours.
+// `--watch` and color detection.
+
 import { spawn } from "node:child_process";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { isColoured } from "../../../src/cli/colours.ts";
 import { gathered, inPlace, print } from "../../../src/cli/terminal.ts";
 
-test("colours are for terminals, unless somebody says otherwise", () => {
+test("uses color on terminals unless the environment overrides it", () => {
   const terminal = { isTTY: true };
   expect(isColoured(terminal, { TERM: "xterm" })).toBe(true);
   expect(isColoured({}, { TERM: "xterm" })).toBe(false);
@@ -18,7 +19,7 @@ test("colours are for terminals, unless somebody says otherwise", () => {
   expect(isColoured(terminal, { FORCE_COLOR: "0" })).toBe(false);
 });
 
-test("what is printed is gathered, and only what this action prints", async () => {
+test("captures only the output of the given action", async () => {
   const other = gathered(async () => {
     await Promise.resolve();
     print("other");
@@ -27,18 +28,18 @@ test("what is printed is gathered, and only what this action prints", async () =
   expect(await other).toBe("other\n");
 });
 
-test("a look takes the place of the one before, as far as there is room", () => {
+test("redraws over the previous output, limited to the terminal's size", () => {
   expect(inPlace("a\nb\n", 10, 80)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
   expect(inPlace("a\nb\nc\nd\n", 4, 80)).toContain("a\u001b[K\nb\u001b[K\n… and 2 more lines");
   expect(inPlace("a\nb\n", 0, 0)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
   expect(inPlace(`${"x".repeat(25)}\nb\nc\n`, 4, 10)).toContain("… and");
 });
 
-test("a list that is watched through a pipe is shown again when it is another", async () => {
+test("prints a watched list to a pipe again only when it changes", async () => {
   let looks = 0;
   const master = createServer(({ url }, response) => {
     const isStatus = url === "/tepui/v1/status";
-    // The second look finds what the first has found.
+    // Every second poll returns the same result as the previous one.
     const weight = isStatus ? 0 : Math.floor(looks++ / 2);
     const role = { name: "web", weight, frameworks: [], allocated: {}, offered: {}, reserved: {} };
     const roles = [{ ...role, quota: { guarantee: {}, limit: {} } }];
@@ -46,7 +47,7 @@ test("a list that is watched through a pipe is shown again when it is another", 
   });
   await new Promise<void>((resolve) => void master.listen(0, "127.0.0.1", resolve));
   const address = `127.0.0.1:${(master.address() as AddressInfo).port}`;
-  const command = join(import.meta.dirname, "..", "..", "..", "bin", "tepui.mjs");
+  const command = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
   const watching = spawn(command, ["roles", "--watch", "--master", address], {
     stdio: ["ignore", "pipe", "inherit"],
   });

@@ -1,4 +1,4 @@
-// What `tepui service run` and `tepui job run` make of the command and of what its container is like.
+// The command and container flags of `tepui service run` and `tepui job run`.
 import { expect, test } from "vitest";
 import { jobCommand } from "../../../src/cli/job.ts";
 import { jobOf } from "../../../src/cli/job-run.ts";
@@ -6,7 +6,7 @@ import { workParts } from "../../../src/cli/work-flags.ts";
 
 const flags = { cpus: 1, mem: 32 };
 
-test("one word is a line for the shell, or an argument of the entry point", () => {
+test("a single argument is a shell command line, or an argument of the entrypoint", () => {
   expect(workParts(["echo $HOME"], flags)).toEqual({ ...flags, cmd: "echo $HOME" });
   expect(workParts(["echo", "a b"], flags)).toEqual({ ...flags, args: ["echo", "a b"] });
   expect(workParts(["a b"], { ...flags, image: "app", entrypoint: "/bin/echo" })).toEqual({
@@ -16,7 +16,7 @@ test("one word is a line for the shell, or an argument of the entry point", () =
   expect(workParts([], { ...flags, image: "app" })).toEqual(flags);
 });
 
-test("a job refuses the flags of containers that it would pass over", () => {
+test("a job rejects container flags that it does not support", () => {
   const run = jobCommand().commands.find((command) => command.name() === "run");
   const names = run?.options.map(({ long }) => long);
   expect(names).toContain("--workdir");
@@ -24,7 +24,7 @@ test("a job refuses the flags of containers that it would pass over", () => {
   expect(names).not.toContain("--memory-limit");
 });
 
-test("a job that is said again runs at its times as before, unless they are said too", () => {
+test("a redefined job keeps its schedules unless new ones are set", () => {
   const asked = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC" };
   const schedules = [{ id: "default", cron: "0 3 * * *", timezone: "UTC", enabled: true }];
   expect(jobOf("a", ["true"], asked, { schedules })).toMatchObject({ schedules, run: { cmd: "true" } });
