@@ -1,12 +1,12 @@
 #!/usr/bin/env node
-// Makes a project with a scheduler, its test, and scripts.
+// Scaffolds a project with a scheduler, a simulation test and npm scripts.
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join, relative, resolve } from "node:path";
 import { packageNameOf } from "./names.mjs";
 
 const USAGE =
-  "Usage: create-tepui FOLDER\n\nMakes a scheduler for Tepui in a new folder, with a test in simulated clusters.";
-/** Where it lies in a checkout of Tepui the packages lie two folders above, once they have been made. */
+  "Usage: create-tepui DIRECTORY\n\nCreates a Tepui scheduler project, with a test that runs in simulated clusters.";
+/** In a Tepui checkout, `npm pack` writes the package tarballs two directories above this file. */
 const CHECKOUT = existsSync(join(import.meta.dirname, "../sdk"))
   ? join(import.meta.dirname, "../..")
   : "/PATH/TO/TEPUI";
@@ -26,24 +26,24 @@ function create(folder) {
   const problem = problemOf(folder);
   if (problem !== null) return refuse(`${folder}: ${problem}`, 1);
   cpSync(join(import.meta.dirname, "template"), folder, { recursive: true });
-  // npm leaves a file of its real name out of packages.
+  // npm omits files named .gitignore from packages.
   renameSync(join(folder, "gitignore"), join(folder, ".gitignore"));
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(packageOf(folder), null, 2)}\n`);
   console.log(nextSteps(folder));
 }
 
-/** Null if a project can be made there; its folder is there then. */
+/** Creates the directory if necessary. Returns the reason why it cannot hold a new project, or null. */
 function problemOf(folder) {
   try {
     mkdirSync(folder, { recursive: true });
     const isEmpty = readdirSync(folder).every((name) => name === ".git");
-    return isEmpty ? null : "there is something in it already";
+    return isEmpty ? null : "the directory is not empty";
   } catch (error) {
-    return error.code === "EEXIST" || error.code === "ENOTDIR" ? "that is a file" : error.message;
+    return error.code === "EEXIST" || error.code === "ENOTDIR" ? "not a directory" : error.message;
   }
 }
 
-/** The packages that it needs are added by the first `npm install`, which says where they lie: they are in no registry. */
+/** Has no dependencies: the Tepui packages are in no registry, so the first `npm install` adds them by path. */
 function packageOf(folder) {
   return {
     name: packageNameOf(basename(folder)),
@@ -61,12 +61,12 @@ function packageOf(folder) {
 function nextSteps(folder) {
   const way = relative(process.cwd(), folder);
   return [
-    "It is made. Go on with",
+    "Project created. Next steps:",
     "",
     ...(way === "" ? [] : [`  cd ${quoted(way)}`]),
-    `  npm install ${quoted(CHECKOUT)}/tepui-*.tgz    # made there by: npm pack . ./packages/sdk`,
-    "  npm test           # in simulated clusters whose machines fail",
-    "  npm run cluster    # a real one on this machine; then, in another terminal:",
+    `  npm install ${quoted(CHECKOUT)}/tepui-*.tgz    # build these with: npm pack . ./packages/sdk`,
+    "  npm test           # runs in simulated clusters with injected faults",
+    "  npm run cluster    # starts a local cluster; then, in another terminal:",
     "  npm start",
   ].join("\n");
 }

@@ -1,10 +1,10 @@
-// Names of packages that a registry takes.
+// Derives a valid npm package name.
 import { builtinModules } from "node:module";
 
 const LENGTH_MAX = 214;
 const RESERVED = new Set([...builtinModules, "node_modules", "favicon.ico"]);
 
-/** As close to the folder's name as it can be: `My Framework!` becomes `my-framework`. */
+/** Stays as close to the directory name as possible: `My Framework!` becomes `my-framework`. */
 export function packageNameOf(folder) {
   const plain = folder
     .normalize("NFKD")

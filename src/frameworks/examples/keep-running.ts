@@ -1,8 +1,8 @@
-// Keeps a number of copies of a command running: whatever ends is started again, wherever there is room.
+// Keeps a fixed number of copies of a command running, and replaces every task that terminates.
 import { amountOf, Framework, hasEnded, type Offer, taskInfo } from "../sdk/index.ts";
 
 export async function keepRunning(masters: string, copies: number, command: string, idFile: string) {
-  // Offers are wanted once it knows what still runs from before: the file tells the cluster who it was.
+  // Offers are suppressed until reconciliation. `idFile` holds the framework id across restarts.
   const framework = new Framework({ masters, name: "keep-running", idFile, suppressedRoles: ["*"] });
   const running = new Set<string>();
 
@@ -21,8 +21,8 @@ export async function keepRunning(masters: string, copies: number, command: stri
     else if (running.delete(status.task_id.value)) await framework.revive();
   });
   framework.on("subscribed", async () => {
-    if (running.size > 0) await framework.reconcile([...running]); // the last launches may not have arrived
-    await framework.reconcile(); // and an earlier run may have left more
+    if (running.size > 0) await framework.reconcile([...running]); // recent launches may have been lost
+    await framework.reconcile(); // finds the tasks of an earlier run
     await framework.revive();
   });
   await framework.start();

@@ -1,6 +1,6 @@
-// The example job: π by Monte Carlo. Each task throws its share of the points with awk and writes how many fell into
-// the quarter circle to its stdout; the framework reads that from the sandbox and adds up. A task's result is counted
-// once, whatever happens to masters meanwhile, because it is kept under the task's id.
+// Example batch job: estimates π by the Monte Carlo method. Each task samples random points with awk and prints the
+// number inside the quarter circle. The framework reads the counts from the sandboxes and sums them. Results are keyed
+// by task id, so each is counted once, even across a master failover.
 import {
   type Framework,
   readSandboxFile,
@@ -11,24 +11,24 @@ import {
 
 export interface PiOptions {
   readonly tasks: number;
-  /** Points thrown by each task. */
+  /** Number of points that each task samples. */
   readonly pointsPerTask: number;
   readonly cpus: number;
   /** Megabytes. */
   readonly mem: number;
-  /** Image to run in, with awk in it; none for plain processes. */
+  /** Container image that includes awk. Omit it to run plain processes. */
   readonly image?: string;
   readonly seed: number;
   readonly onLaunch?: (taskId: string, agent: string) => void;
-  /** After each task: how many of all are done. */
+  /** Called whenever a task finishes. */
   readonly onProgress?: (done: number, total: number) => void;
 }
 
 export interface PiResult {
   readonly pi: number;
-  /** Distance to the true value. */
+  /** Absolute difference from `Math.PI`. */
   readonly error: number;
-  /** One standard deviation of the estimate: what the error should be like. */
+  /** Standard deviation of the estimate, which is the expected size of the error. */
   readonly deviation: number;
   readonly points: number;
   readonly tasksByAgent: ReadonlyMap<string, number>;
@@ -75,7 +75,7 @@ async function hitsOf(outcome: TaskOutcome): Promise<number> {
   if (outcome.sandbox === undefined) throw new Error(`the agent of task ${outcome.taskId} has no address`);
   const output = (await readSandboxFile(outcome.sandbox, "stdout")).toString("utf8");
   const match = /^hits (\d+)$/m.exec(output);
-  if (match === null) throw new Error(`task ${outcome.taskId} wrote no result but: ${output.slice(0, 200)}`);
+  if (match === null) throw new Error(`task ${outcome.taskId} printed no result; its output was: ${output.slice(0, 200)}`);
   return Number(match[1]);
 }
 

@@ -1,8 +1,8 @@
-// What masters' answers say, besides their status: their text, and who leads.
+// Reads the body and the redirect target of a master's response.
 import { ANSWER_BODY_TIMEOUT_MS, ANSWER_BYTES_MAX } from "./limits.ts";
 import type { OutsideClock, TransportAnswer } from "./outside.ts";
 
-/** The text of an answer, cut at ANSWER_BYTES_MAX and ANSWER_BODY_TIMEOUT_MS; never rejects. */
+/** Returns the body, truncated at RESPONSE_BYTES_MAX or after RESPONSE_BODY_TIMEOUT_MS. Never rejects. */
 export function textOf(answer: TransportAnswer, clock: OutsideClock): Promise<string> {
   return new Promise((resolve) => {
     const parts: Uint8Array[] = [];
@@ -13,7 +13,7 @@ export function textOf(answer: TransportAnswer, clock: OutsideClock): Promise<st
         size += bytes.length;
         if (size <= ANSWER_BYTES_MAX) parts.push(bytes);
       },
-      // What has come is told even if the rest has not: it only explains a status that is known already.
+      // A partial body is good enough: it only explains the status code.
       onEnd() {
         timer.cancel();
         resolve(Buffer.concat(parts).toString("utf8"));
@@ -22,7 +22,7 @@ export function textOf(answer: TransportAnswer, clock: OutsideClock): Promise<st
   });
 }
 
-/** `host:port` out of the Location header. Mesos gives `//host:port/path`; `http://host:port/path` is understood too. */
+/** Returns `host:port` from the Location header, which is `//host:port/path` (Mesos) or a full URL. */
 export function leaderOf(answer: TransportAnswer): string | undefined {
   const match = /^(?:https?:)?\/\/([^/]+)/.exec(answer.header("location") ?? "");
   return match?.[1];

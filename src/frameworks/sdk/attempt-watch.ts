@@ -1,4 +1,4 @@
-// Says once that no master can be reached, when that has lasted for a while and nobody listens to the single attempts.
+// Warns once when no master has been reachable for a while. Used if the framework has no `attempt` handler.
 import { SILENT_WAIT_MS_MAX } from "./limits.ts";
 import type { OutsideClock } from "./outside.ts";
 import { isSimulated } from "./real-outside.ts";
@@ -16,12 +16,12 @@ export class AttemptWatch {
   failed(master: string, reason: string): void {
     const now = this.#clock.monotonicMs();
     this.#sinceMs ??= now;
-    // There it is cut off on purpose.
+    // Simulations partition the network on purpose.
     if (isSimulated()) return;
     if (this.#isSaid || now - this.#sinceMs < SILENT_WAIT_MS_MAX) return;
     this.#isSaid = true;
     const seconds = Math.round((now - this.#sinceMs) / 1000);
-    warn("TEPUI_NO_MASTER", `no master has taken the subscription for ${seconds} s; ${master}: ${reason}`);
+    warn("TEPUI_NO_MASTER", `could not subscribe to any master for ${seconds} s; ${master}: ${reason}`);
   }
 
   succeeded(): void {

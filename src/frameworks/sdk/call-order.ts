@@ -1,14 +1,14 @@
-// Which calls of one subscription wait for which. They take several connections, and a busy master may read the newer one
-// first: a framework that has just asked for offers would get none, for an older SUPPRESS or refusal came after it.
+// Orders the calls that control offers. Calls use several connections, so a busy master may read a later call first. A
+// REVIVE that overtook an earlier SUPPRESS or DECLINE would be undone by it, and the framework would get no offers.
 import { Turns } from "./turns.ts";
 
 export class CallOrder {
-  /** SUPPRESS, REVIVE and UPDATE_FRAMEWORK: one after the other. */
+  /** Serializes SUPPRESS, REVIVE and UPDATE_FRAMEWORK. */
   readonly #turns = new Turns(1);
-  /** Under way: what refuses offers for a while. */
+  /** In-flight calls that install offer filters. */
   readonly #refusals = new Set<Promise<void>>();
 
-  /** ACCEPT and DECLINE wait for nothing. */
+  /** Tracks an ACCEPT or DECLINE. These calls never wait for others. */
   refuse(call: Promise<void>): Promise<void> {
     const forget = (): void => void this.#refusals.delete(call);
     this.#refusals.add(call);
@@ -20,7 +20,7 @@ export class CallOrder {
     return this.#turns.take(call);
   }
 
-  /** It takes back the refusals before it, so they have to be there. */
+  /** REVIVE clears offer filters, so it waits for the in-flight calls that install them. */
   revive(call: () => Promise<void>): Promise<void> {
     return this.#turns.take(async () => {
       await Promise.allSettled(this.#refusals);

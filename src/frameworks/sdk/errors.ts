@@ -1,15 +1,15 @@
-// What can go wrong between a framework and its master, as one class with closed codes.
+// The SDK's error class and its codes.
 
 export type FrameworkErrorCode =
-  /** There is no subscription at the moment; the SDK is subscribing again. The call has had no effect. */
+  /** The scheduler is not subscribed, and the SDK is resubscribing. The call had no effect. */
   | "not-connected"
-  /** The connection broke while the call was under way: it may have taken effect. Reconcile. */
+  /** The connection broke during the call, which may have taken effect. Reconcile to find out. */
   | "connection-lost"
-  /** The master refused the call (a 4xx status, or 501). Nothing has changed. */
+  /** The master rejected the call (status 4xx or 501). The call had no effect. */
   | "refused"
-  /** An ERROR event: the framework is not to go on (removed, failed over, not allowed). */
+  /** The master sent an ERROR event and ended the subscription permanently. See `FrameworkError.reason`. */
   | "fatal"
-  /** stop() was called. */
+  /** `stop()` was called, or the call's signal was aborted. */
   | "stopped";
 
 /** Why the master ended or rejected a subscription permanently. */
@@ -29,7 +29,7 @@ export class FrameworkError extends Error {
   readonly code: FrameworkErrorCode;
   /** Refines `code` where the cause is known. Test this instead of `message`. */
   readonly reason: FrameworkErrorReason | undefined;
-  /** The HTTP status, where there was one. */
+  /** The HTTP status code, if the master responded. */
   readonly status: number | undefined;
 
   constructor(code: FrameworkErrorCode, message: string, status?: number) {
@@ -41,12 +41,15 @@ export class FrameworkError extends Error {
   }
 }
 
-/** A project may hold the SDK twice, in `@tepui/sdk` and for its tests in `tepui`: each knows the errors of the other. */
+/**
+ * Makes `instanceof` work across two copies of the SDK: a project may load both `@tepui/sdk` and, in its tests,
+ * `tepui`.
+ */
 const MARK = Symbol.for("tepui.FrameworkError");
 Object.defineProperty(FrameworkError.prototype, MARK, { value: true });
 Object.defineProperty(FrameworkError, Symbol.hasInstance, { value: hasInstance });
 
-/** Classes that extend it inherit this, and have only instances of their own. */
+/** Subclasses inherit this method and must keep the default behavior. */
 function hasInstance(this: unknown, value: unknown): boolean {
   if (this === FrameworkError) return value instanceof Error && MARK in value;
   return Function.prototype[Symbol.hasInstance].call(this, value);

@@ -1,6 +1,5 @@
-// A framework's scheduler: events in, calls out, typed. It subscribes, follows the leader, acknowledges updates once
-// they have been handled and asks again for what it may have missed. Which task goes on which offer is its user's
-// business, or that of `runTasks`.
+// A typed client of the Mesos v1 scheduler API. It subscribes, follows the leading master, and acknowledges status
+// updates after they are handled. Task placement is left to the user or to `runTasks`.
 import type { Given } from "../../contract/given.ts";
 import type {
   FrameworkInfo,
@@ -30,70 +29,77 @@ import { killAfter } from "./task-request.ts";
 import { type OfferWishes, offerConstraintsOf, offerFiltersOf } from "./wishes.ts";
 
 export interface FrameworkOptions extends OfferWishes, Identity {
-  /** `host:port` of any or all masters, as a list or with commas; the leader is found from there. */
+  /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
   readonly masters: string | readonly string[];
   readonly name: string;
-  /** User that tasks run as unless they say otherwise. Default: root. */
+  /** The default Unix user of the framework's tasks. Default: `root`. */
   readonly user?: string;
-  /** Id of an earlier run, to take its tasks over. */
+  /** The framework id of an earlier run. The scheduler takes over that run's tasks. */
   readonly frameworkId?: string;
   /**
-   * A file that keeps the id: written at the first subscription, read at the next start, removed by a teardown. Without it,
-   * or an id of its own, a scheduler that is started again is another framework, and the tasks of the old one run on.
+   * Path of a file that persists the framework id. It is written at the first subscription, read at the next start and
+   * removed by a teardown. Without `idFile` or `frameworkId`, a restarted scheduler registers as a new framework, and
+   * the old framework's tasks keep running.
    */
   readonly idFile?: string;
-  /** How long the cluster keeps the tasks of a scheduler that is gone. Seconds; default one week. */
+  /** How long the cluster keeps the tasks running after the scheduler disconnects, in seconds. Default: one week. */
   readonly failoverTimeoutSeconds?: number;
-  /** Further fields of FrameworkInfo. */
+  /** Additional FrameworkInfo fields. They override the fields derived from other options. */
   readonly info?: Partial<FrameworkInfo>;
-  /** Time, randomness and connections, for tests. What is left out is real, or that of the simulation that this runs in. */
+  /** @deprecated Use `platform`. */
   readonly outside?: Partial<Outside>;
 }
 
 export interface FrameworkEvents {
   subscribed: SchedulerEventSubscribed;
-  /** A master could not be subscribed to; another attempt follows by itself. */
+  /** An attempt to subscribe failed. The SDK retries automatically. */
   attempt: { readonly master: string; readonly reason: string };
-  /** The stream broke; the SDK is subscribing again. Offers are void. */
+  /** The event stream broke, and the SDK is resubscribing. All outstanding offers are invalid. */
   disconnected: { readonly reason: string };
   offers: readonly Offer[];
-  /** Id of an offer that is no longer valid. */
+  /** An offer was rescinded. The payload is its id. */
   rescind: string;
-  /** Agents whose use an operator wants to end soon: answer with ACCEPT_INVERSE_OFFERS when nothing of yours is left there. */
+  /**
+   * Agents are scheduled for maintenance. Respond with ACCEPT_INVERSE_OFFERS once the framework has no tasks left on
+   * them.
+   */
   inverseOffers: readonly InverseOffer[];
-  /** Acknowledged after the handlers, and the promises they return, are done. */
+  /** A task status update. The SDK acknowledges it after all handlers have resolved. */
   update: TaskStatus;
   message: SchedulerEventMessage;
   failure: SchedulerEventFailure;
-  /** The master refuses this framework for good: it has ended. Told here first, then as `error`. */
+  /** The master rejected or ended the subscription permanently. The same error is then emitted as `error`. */
   fatal: FrameworkError;
-  /** Fatal errors, and errors of handlers. Those that no handler takes are uncaught exceptions, as in all of Node. */
+  /** A fatal error, or an error thrown by a handler. Without an `error` handler it becomes an uncaught exception. */
   error: Error;
-  /** stop() was called: nothing more comes. */
+  /** `stop()` was called. No further events follow. */
   stopped: undefined;
 }
 
 type Handler<Payload> = (payload: Payload) => void | Promise<void>;
 const ONE_WEEK_SECONDS = 604_800;
 
-/** Handlers of one event run one after the other; those of different events may overlap where they wait for promises. */
+/**
+ * A framework's scheduler. Register event handlers with `on`, then call `start`.
+ * The handlers of one event run sequentially. Asynchronous handlers of different events may overlap.
+ */
 export class Framework {
-  /** By which it waits, and whoever builds on it should. */
+  /** The framework's clock. Use it for timers, so that the scheduler also works in a simulation. */
   readonly clock: OutsideClock;
   private readonly files: OutsideFiles;
   private readonly handlers = new Map<keyof FrameworkEvents, Handler<never>[]>();
   private readonly subscription: Subscription;
-  /** What it says of itself, as it stands now. */
+  /** The current options, including later changes to the offer preferences. */
   private options: FrameworkOptions;
   private frameworkId: string | undefined;
   private started = false;
-  /** It has asked for its own end: that the master says so is no error. */
+  /** Set during a teardown, when the master's "removed" error is expected. */
   private isLeaving = false;
   private readonly held: HeldOffers;
   private readonly attempts: AttemptWatch;
   private order: CallOrder = new CallOrder();
 
-  /** @throws Error if `masters` names none, or something that is no address */
+  /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: FrameworkOptions) {
     this.options = options;
     this.frameworkId = options.frameworkId;
@@ -118,12 +124,15 @@ export class Framework {
     });
   }
 
-  /** Given by the cluster at the first subscription; keep it to take the tasks over after a crash. */
+  /**
+   * Returns the framework id, which the master assigns at the first subscription. Persist it to recover the tasks after
+   * a crash.
+   */
   id(): string | undefined {
     return this.frameworkId;
   }
 
-  /** `host:port` of the leading master, while subscribed. */
+  /** Returns `host:port` of the leading master, or undefined while not subscribed. */
   leader(): string | undefined {
     return this.subscription.master();
   }
@@ -135,7 +144,7 @@ export class Framework {
     return this;
   }
 
-  /** Takes back what `on` did with the same handler. */
+  /** Removes a handler that was registered with `on`. */
   off<Name extends keyof FrameworkEvents>(name: Name, handler: Handler<FrameworkEvents[Name]>): this {
     const list = this.handlers.get(name) ?? [];
     this.handlers.set(
@@ -146,11 +155,11 @@ export class Framework {
   }
 
   /**
-   * Resolves when subscribed for the first time; tries until then, for as long as it takes. Once per framework.
-   * @throws FrameworkError if the master refuses, or stop() is called before
+   * Subscribes, retrying indefinitely, and resolves after the first successful subscription. Can be called only once.
+   * @throws FrameworkError if the master rejects the subscription or `stop()` is called first
    */
   async start(): Promise<void> {
-    if (this.started) throw new Error("a framework starts once");
+    if (this.started) throw new Error("the framework has already been started");
     this.started = true;
     const { idFile } = this.options;
     if (idFile !== undefined) this.frameworkId ??= await readFrameworkId(this.files, idFile);
@@ -172,8 +181,9 @@ export class Framework {
   }
 
   /**
-   * Leaves. With `teardown` the cluster kills the framework's tasks and forgets it; where the leader changes just then, the next
-   * one is told. @throws FrameworkError if no master takes it
+   * Disconnects from the master. The tasks keep running unless `teardown` is set, which kills them and removes the
+   * framework. A teardown is retried across a master failover.
+   * @throws FrameworkError if no master accepts the teardown
    */
   async stop(options: { readonly teardown?: boolean } = {}): Promise<void> {
     try {
@@ -202,7 +212,7 @@ export class Framework {
     }
   }
 
-  /** What the next master says: that we are subscribed, or that we are none of its frameworks any more. */
+  /** Waits until a master accepts the subscription or reports that the framework is removed. */
   private nextWord(msMax: number): Promise<"subscribed" | "fatal" | "nothing"> {
     return new Promise((resolve) => {
       const end = (word: "subscribed" | "fatal" | "nothing"): void => {
@@ -217,14 +227,20 @@ export class Framework {
     });
   }
 
-  /** Any call of the v1 scheduler API; the framework id is filled in. @throws FrameworkError */
+  /**
+   * Sends any call of the v1 scheduler API, and fills in the framework id.
+   * @throws FrameworkError
+   */
   call(call: Given<Omit<SchedulerCall, "framework_id">>): Promise<void> {
     this.held.called(call);
     const sent = this.subscription.call(call);
     return call.accept === undefined && call.decline === undefined ? sent : this.order.refuse(sent);
   }
 
-  /** Uses offers, all of one agent. What is left is refused for `refuseSeconds` (Mesos' default: 5). */
+  /**
+   * Accepts offers from a single agent and applies the operations to them.
+   * @param refuseSeconds how long the unused resources are not offered again; default 5
+   */
   accept(
     offers: readonly Offer[],
     operations: readonly Given<OfferOperation>[],
@@ -239,13 +255,16 @@ export class Framework {
     return this.call({ type: "DECLINE", decline });
   }
 
-  /** @param grace seconds from SIGTERM to SIGKILL, or Mesos' message that says so; as the task has it if left out */
+  /**
+   * Kills a task.
+   * @param grace seconds from SIGTERM to SIGKILL, or a KillPolicy; defaults to the task's own kill policy
+   */
   kill(taskId: string, grace?: number | Given<KillPolicy>): Promise<void> {
     const policy = grace === undefined ? {} : { kill_policy: killPolicyOf(grace) };
     return this.call({ type: "KILL", kill: { task_id: { value: taskId }, ...policy } });
   }
 
-  /** Asks for offers again, in these of its roles or in all, and forgets what was refused there. */
+  /** Resumes offers and clears the offer filters for the given roles, or for all roles by default. */
   revive(roles: readonly string[] = []): Promise<void> {
     return this.order.revive(() => this.reviveNow(roles));
   }
@@ -257,7 +276,9 @@ export class Framework {
     this.options = { ...this.options, suppressedRoles };
   }
 
-  /** Wants no offers, in these of its roles or in all, until `revive`: also after a change of leader. */
+  /**
+   * Stops offers for the given roles, or for all roles by default, until `revive`. Persists across a master failover.
+   */
   suppress(roles: readonly string[] = []): Promise<void> {
     return this.order.prefer(() => this.suppressNow(roles));
   }
@@ -270,9 +291,9 @@ export class Framework {
   }
 
   /**
-   * Asks other things of its offers from now on, also after a change of leader; what is left out stays as it is
-   * (UPDATE_FRAMEWORK). Offers in roles that it leaves are rescinded.
-   * @throws FrameworkError if the master refuses: then nothing has changed
+   * Changes the offer preferences (UPDATE_FRAMEWORK). Omitted fields keep their values, and the change persists across
+   * a master failover. Outstanding offers for removed roles are rescinded.
+   * @throws FrameworkError if the master rejects the call, in which case nothing changes
    */
   updatePreferences(wishes: OfferWishes): Promise<void> {
     return this.order.prefer(() => this.updatePreferencesNow(wishes));
@@ -293,12 +314,12 @@ export class Framework {
     this.options = options;
   }
 
-  /** The name that `updatePreferences` had. */
+  /** @deprecated Use `updatePreferences`. */
   updateWishes(wishes: OfferWishes): Promise<void> {
     return this.updatePreferences(wishes);
   }
 
-  /** Asks for the state of these tasks, or of all that the cluster knows; answers come as updates. */
+  /** Requests the state of the given tasks, or of all known tasks by default. The results arrive as `update` events. */
   reconcile(taskIds: readonly string[] = []): Promise<void> {
     const tasks = taskIds.map((value) => ({ task_id: { value } }));
     return this.call({ type: "RECONCILE", reconcile: { tasks } });
@@ -318,13 +339,13 @@ export class Framework {
     else if (event.failure !== undefined) await this.emit("failure", event.failure);
   }
 
-  /** The id is on disk before anybody can launch something under it. */
+  /** Persists the id before any handler can launch a task under it. */
   private async onSubscribed(subscribed: SchedulerEventSubscribed): Promise<void> {
     const { idFile } = this.options;
     const id = subscribed.framework_id.value;
     const isNew = id !== this.frameworkId;
     this.frameworkId = id;
-    // What is still on its way to an earlier leader holds up nothing here.
+    // Calls still in flight to the previous leader must not block new ones.
     this.order = new CallOrder();
     this.attempts.succeeded();
     try {
@@ -347,7 +368,7 @@ export class Framework {
     if (!this.isLeaving && (this.has("error") || !isTaken)) await this.tell(error);
   }
 
-  /** What nobody here waits for is not kept from others. */
+  /** Declines the offers if there is no handler, so that other frameworks can use the resources. */
   private async onOffers(offers: readonly Offer[]): Promise<void> {
     if (this.has("offers")) {
       this.held.add(offers);
@@ -360,7 +381,7 @@ export class Framework {
     if (handled && status.uuid !== undefined && status.agent_id !== undefined) await this.acknowledge(status);
   }
 
-  /** An acknowledgement that is lost costs nothing: the agent sends the update again. */
+  /** A lost acknowledgement is harmless: the agent resends the update. */
   private async acknowledge(status: TaskStatus): Promise<void> {
     const { agent_id, task_id, uuid } = status;
     if (agent_id === undefined || uuid === undefined) return;
@@ -380,8 +401,8 @@ export class Framework {
   }
 
   /**
-   * An error that no handler takes ends the process, unless that has a way with uncaught exceptions. That a handler's call was
-   * lost with its leader is none: what it was about is asked for after the next subscription.
+   * Emits `error`, or throws an uncaught exception if there is no handler. A call lost in a master failover is not
+   * thrown, because the scheduler reconciles after the next subscription.
    */
   private async tell(reason: unknown): Promise<void> {
     const error = reason instanceof Error ? reason : new Error(String(reason));
@@ -389,7 +410,7 @@ export class Framework {
     else if (!isPassing(error)) throwUncaught(error);
   }
 
-  /** False if a handler failed: its update is not acknowledged and comes again. */
+  /** Returns false if a handler threw. An update is then not acknowledged, and the agent resends it. */
   private async emit<Name extends keyof FrameworkEvents>(
     name: Name,
     payload: FrameworkEvents[Name],

@@ -1,25 +1,27 @@
-// How a framework's author has the health of a task checked, and the message that says so.
+// Health check options of a task, and their conversion to a Mesos HealthCheck.
 import type { CommandInfo, HealthCheck } from "../../contract/types.ts";
 
 export type TaskHealthCheck = HealthQuestion & {
-  /** From the start of the task to the first check. Default: 15. */
+  /** Seconds from the task's start to the first probe. Default: 15. */
   readonly delaySeconds?: number;
-  /** From one check to the next. Default: 10. */
+  /** Seconds between probes. Default: 10. */
   readonly intervalSeconds?: number;
-  /** A check that takes longer has failed. Default: 20. */
+  /** Seconds after which a probe counts as failed. Default: 20. */
   readonly timeoutSeconds?: number;
-  /** From the start of the task: until then failures do not count, unless a check has succeeded. Default: 10. */
+  /** Seconds after the task's start during which failures are ignored, until the first success. Default: 10. */
   readonly gracePeriodSeconds?: number;
-  /** In a row: then the agent kills the task (TASK_KILLED, `healthy` false). Default: 3. */
+  /**
+   * Number of consecutive failures after which the agent kills the task (TASK_KILLED with `healthy` false). Default: 3.
+   */
   readonly failures?: number;
 };
 
 export type HealthQuestion =
-  /** A command line for /bin/sh, or a program with its arguments, in the task's container: 0 is well. */
+  /** Runs a shell command or an argument vector in the task's container. Exit code 0 is healthy. */
   | { readonly command: string | readonly string[] }
-  /** A GET whose answer's status is 200 to 399 is well. */
+  /** Sends a GET request. A status from 200 to 399 is healthy. */
   | { readonly http: { readonly port: number; readonly path?: string; readonly scheme?: "http" | "https" } }
-  /** The port takes connections. */
+  /** Opens a TCP connection. An accepted connection is healthy. */
   | { readonly tcp: { readonly port: number } };
 
 export function healthCheckOf(check: TaskHealthCheck): HealthCheck {

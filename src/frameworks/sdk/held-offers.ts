@@ -1,4 +1,5 @@
-// Offers that nobody has answered: while they are out, nobody else can use what is in them.
+// Warns about offers that the scheduler neither accepts nor declines, because they block resources for other
+// frameworks.
 import type { Given } from "../../contract/given.ts";
 import type { Offer, SchedulerCall } from "../../contract/types.ts";
 import { SILENT_WAIT_MS_MAX } from "./limits.ts";
@@ -21,7 +22,7 @@ export class HeldOffers {
     this.#timer ??= this.#clock.after(SILENT_WAIT_MS_MAX, () => this.#say());
   }
 
-  /** Those that the call answers are held no more. */
+  /** Removes the offers that the call accepts or declines. */
   called({ accept, decline }: Given<Omit<SchedulerCall, "framework_id">>): void {
     for (const { value } of accept?.offer_ids ?? []) this.#ids.delete(value);
     for (const { value } of decline?.offer_ids ?? []) this.#ids.delete(value);
@@ -33,7 +34,6 @@ export class HeldOffers {
     this.#rest();
   }
 
-  /** All are void. */
   clear(): void {
     this.#ids.clear();
     this.#rest();
@@ -45,14 +45,14 @@ export class HeldOffers {
     this.#timer = undefined;
   }
 
-  /** Once for a framework: it may be its way. */
+  /** Warns only once per framework, because holding offers may be intentional. */
   #say(): void {
     this.#isSaid = true;
     const seconds = SILENT_WAIT_MS_MAX / 1000;
     warn(
       "TEPUI_OFFERS_HELD",
-      `offers have had no answer for ${seconds} s (${this.#ids.size} of them), and nobody else can use them ` +
-        "meanwhile: accept or decline each",
+      `${this.#ids.size} offer(s) have been outstanding for ${seconds} s, and other frameworks cannot use their resources; ` +
+        "accept or decline every offer",
     );
     this.#ids.clear();
   }

@@ -1,4 +1,4 @@
-// Requests to masters over real sockets: connections that are kept open for calls, and one of its own for each stream.
+// The HTTP transport to the masters: keep-alive connections for calls, and a dedicated connection for each stream.
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { https, requestCluster, type Trust } from "../../contract/cluster-request.ts";
@@ -18,7 +18,7 @@ export function openTransport(trust: Trust | null): Transport {
       pipeline?.close();
       pipeline = new Pipeline(request.master, trust);
     }
-    // Proxies may close a connection with calls on it, or answer in a form that is not known here.
+    // Falls back to a plain request: a proxy may close a pipelined connection or use chunked encoding.
     return pipeline.send(request).catch(() => send(request, agent, trust));
   };
   return {
@@ -48,11 +48,12 @@ function send(
     const options = { method, headers, agent, ...(signal === undefined ? {} : { signal }) };
     const outgoing = requestCluster(`http://${addressText(address.value)}${path}`, options, undefined, trust);
     let timer: NodeJS.Timeout | undefined;
-    // Many calls at once wait for a connection: that is no fault of the master's.
+    // The timeout starts once a socket is assigned, so that waiting for the connection pool does not count against the
+    // master.
     outgoing.once("socket", (socket) => {
       if (socket.connecting) limitConnect(socket);
       if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
-      timer = setTimeout(() => outgoing.destroy(new Error("no answer in time")), patienceMs);
+      timer = setTimeout(() => outgoing.destroy(new Error("the request timed out")), patienceMs);
     });
     outgoing.once("response", (response) => {
       clearTimeout(timer);
@@ -67,8 +68,8 @@ function send(
 }
 
 function limitConnect(socket: Socket): void {
-  // After a pause of this process, timers fire before I/O is read: look again once it has been.
-  const giveUp = () => socket.connecting && socket.destroy(new Error("no connection in time"));
+  // After a pause of this process, timers fire before pending I/O is read. Check again after the I/O phase.
+  const giveUp = () => socket.connecting && socket.destroy(new Error("the connection attempt timed out"));
   const timer = setTimeout(() => setImmediate(giveUp), CONNECT_TIMEOUT_MS);
   for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
 }

@@ -1,4 +1,4 @@
-// A framework's id on disk, so that its scheduler finds its tasks again after a crash.
+// Persists the framework id in a file, so that a restarted scheduler recovers its tasks.
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import type { OutsideFiles } from "./outside.ts";
 
@@ -18,7 +18,7 @@ export const realFiles: OutsideFiles = {
   remove: (path) => rm(path, { force: true }),
 };
 
-/** Undefined before the first subscription. */
+/** Returns undefined before the first subscription. */
 export async function readFrameworkId(files: OutsideFiles, path: string): Promise<string | undefined> {
   return (await files.read(path))?.trim() || undefined;
 }

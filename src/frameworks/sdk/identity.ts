@@ -1,14 +1,17 @@
-// As whom a framework calls masters and agents.
+// The credentials and TLS settings for requests to masters and agents.
 import { authorizationHeaders, headerOf } from "../../contract/authorization.ts";
 import { type Trust, trustFromEnvironment } from "../../contract/cluster-request.ts";
 
-/** What is left out is what `TEPUI_TOKEN`, or `TEPUI_PRINCIPAL` with `TEPUI_SECRET`, and `TEPUI_CA` say in the environment, if anything. */
+/**
+ * Credentials and TLS settings. Omitted fields default to the environment variables `TEPUI_TOKEN`, `TEPUI_PRINCIPAL`
+ * with `TEPUI_SECRET`, and `TEPUI_CA`.
+ */
 export interface Identity {
-  /** For a cluster that speaks HTTPS: its authority, and a client certificate if there is one, as PEM texts. */
+  /** Enables HTTPS: the cluster's CA certificate and an optional client certificate, in PEM format. */
   readonly tls?: Trust;
-  /** Of `tepui tokens create`, or a JSON Web Token that the masters know how to check. */
+  /** A bearer token: either from `tepui tokens create`, or a JSON Web Token that the masters can verify. */
   readonly token?: string;
-  /** As in the masters' credentials file. */
+  /** HTTP Basic credentials, as listed in the masters' credentials file. */
   readonly credentials?: { readonly principal: string; readonly secret: string };
 }
 
@@ -18,7 +21,7 @@ export function headersOf({ token, credentials }: Identity): Readonly<Record<str
   return authorizationHeaders(headerOf({ kind: "basic", ...credentials }));
 }
 
-/** Null for plain HTTP. */
+/** Returns null for plain HTTP. */
 export function trustOf({ tls }: Identity): Trust | null {
   return tls ?? trustFromEnvironment();
 }

@@ -1,4 +1,4 @@
-// `tepui/sdk`: what a framework author needs.
+// `tepui/sdk`: the public API for framework authors.
 export type { Given } from "../../contract/given.ts";
 export type {
   FrameworkInfo,

@@ -1,7 +1,10 @@
-// The masters that a framework was given, as one text or as a list.
+// Parses the `masters` option.
 import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 
-/** @param given `host:port` each; one text may hold several with commas @throws Error that names what is no address */
+/**
+ * @param input `host:port` addresses, as an array or comma-separated
+ * @throws Error that names the invalid address
+ */
 export function readMasters(given: string | readonly string[]): readonly string[] {
   const texts = [given].flat().flatMap((text) => text.split(","));
   const masters = texts.filter((text) => text.trim() !== "").map(readMaster);

@@ -1,77 +1,88 @@
-// What the SDK needs of the world around it: time, randomness, and connections to masters. It has the real ones unless it is
-// given others; a simulation hands in its own, and the same scheduler runs there.
+// The SDK's interface to time, randomness, the network and files.
 import type { Trust } from "../../contract/cluster-request.ts";
 
 export interface Outside {
   readonly clock: OutsideClock;
-  /** Uniform in [0, 2^32). */
+  /** The source of randomness. `uint32` returns a uniformly distributed integer in [0, 2^32). */
   readonly random: { uint32(): number };
-  /** @param trust null for plain HTTP */
+  /**
+   * Creates a transport to the masters.
+   * @param trust TLS settings, or null for plain HTTP
+   */
   readonly connect: (trust: Trust | null) => Transport;
-  /** Where `idFile` is; real files if left out. */
+  /** The file system that holds `idFile`. Default: the real file system. */
   readonly files?: OutsideFiles;
 }
 
 export interface OutsideFiles {
-  /** Undefined if there is no such file. */
+  /** Returns the file's contents, or undefined if it does not exist. */
   read(path: string): Promise<string | undefined>;
-  /** Whole or not at all. */
+  /** Replaces the file atomically. */
   write(path: string, text: string): Promise<void>;
-  /** No error if there is none. */
+  /** Removes the file. A missing file is not an error. */
   remove(path: string): Promise<void>;
 }
 
 export interface OutsideClock {
-  /** Milliseconds since the Unix epoch; may be set by somebody. */
+  /** Milliseconds since the Unix epoch. May jump when the system clock is set. */
   wallMs(): number;
-  /** Milliseconds since some start; never goes backwards. */
+  /** Milliseconds since an arbitrary origin. Never decreases. */
   monotonicMs(): number;
-  /** Runs the action once, no earlier than `delayMs` from now, unless it is cancelled. */
+  /** Runs the action once, at least `delayMs` from now, unless the timer is canceled. */
   after(delayMs: number, action: () => void): OutsideTimer;
 }
 
 export interface OutsideTimer {
-  /** Harmless when the action has run. */
+  /** Cancels the timer. Has no effect after the action has run. */
   cancel(): void;
 }
 
-/** Requests to masters, over as many connections as they need. */
+/** An HTTP client for requests to the masters. It manages its own connections. */
 export interface Transport {
-  /** Resolves with the head of the answer, whatever its status. @throws FrameworkError "connection-lost" if there is none */
+  /**
+   * Resolves when the response headers arrive, for any status code.
+   * @throws FrameworkError with code "connection-lost" if there is no response
+   */
   request(request: TransportRequest): Promise<TransportAnswer>;
-  /** Breaks what is under way. */
+  /** Aborts all requests in flight and closes the connections. */
   close(): void;
 }
 
 export interface TransportRequest {
-  /** `host:port` */
+  /** `host:port` of the master. */
   readonly master: string;
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Its answer goes on and on: it gets a connection of its own. */
+  /** The response is a long-lived stream and needs a dedicated connection. */
   readonly isStream?: boolean;
-  /** It does no harm if it comes twice: so it may leave with others on one connection. */
+  /** The request is idempotent, so it may be pipelined and resent. */
   readonly isRepeatable?: boolean;
-  /** How long the head of the answer may take from when the request leaves. Milliseconds. */
+  /** @deprecated Use `timeoutMs`. The SDK sets both to the same value. */
   readonly patienceMs: number;
   readonly signal?: AbortSignal;
 }
 
 export interface TransportAnswer {
   readonly status: number;
-  /** @param name in small letters */
+  /**
+   * Returns a response header.
+   * @param name in lowercase
+   */
   header(name: string): string | undefined;
-  /** The body, piece by piece; to be called once, in the turn in which the answer has come. */
+  /** Streams the body to `reader`. Must be called once, in the event-loop tick in which the response arrived. */
   read(reader: BodyReader): void;
-  /** Breaks it off: the reader is told nothing more but its end. */
+  /** Aborts the response. The reader gets only `onEnd` afterwards. */
   close(): void;
 }
 
 export interface BodyReader {
   onBytes(bytes: Uint8Array): void;
-  /** Called once. @param error undefined if the body is whole */
+  /**
+   * Called once, at the end of the body.
+   * @param error undefined if the body is complete
+   */
   onEnd(error: Error | undefined): void;
 }

@@ -1,5 +1,5 @@
-// Small calls on one connection without waiting for each other's answers (RFC 9112, section 9.3.2), as Mesos' own scheduler library
-// does it. Those of a turn leave together and reach the master together, which then commits them together.
+// HTTP/1.1 pipelining (RFC 9112, section 9.3.2) for small calls, as in Mesos' own scheduler library. The calls of one
+// event-loop tick are written together, so the master can commit them in one batch.
 import { createRequire } from "node:module";
 import { connect, type Socket } from "node:net";
 import type * as Tls from "node:tls";
@@ -18,13 +18,13 @@ interface Waiting {
 
 const HEAD_END = "\r\n\r\n";
 const STATUS_LINE = /^HTTP\/1\.\d (\d{3})/;
-/** Between two looks at whether the oldest call has waited for too long. Milliseconds. */
+/** Interval for checking whether the oldest request has timed out. Milliseconds. */
 const LOOK_MS = 1_000;
 
 export class Pipeline {
   readonly #master: string;
   readonly #socket: Socket;
-  /** The oldest first: answers come in the order of the calls. */
+  /** Oldest first: responses arrive in request order. */
   readonly #waiting: Waiting[] = [];
   #texts: string[] = [];
   #rest: Buffer = Buffer.alloc(0);
@@ -70,7 +70,7 @@ export class Pipeline {
     this.#look = undefined;
     const [oldest] = this.#waiting;
     if (oldest === undefined) return;
-    if (performance.now() - oldest.sentAt > oldest.patienceMs) this.#end("no answer in time");
+    if (performance.now() - oldest.sentAt > oldest.patienceMs) this.#end("the request timed out");
     else this.#look = setTimeout(() => this.#lookAtOldest(), LOOK_MS);
   }
 
@@ -86,11 +86,11 @@ export class Pipeline {
     while (this.#rest.length > 0 && !this.#socket.destroyed) {
       const answer = readAnswer(this.#rest);
       if (answer === "more") {
-        if (this.#rest.length > ANSWER_BYTES_MAX) this.#end("an answer is too long");
+        if (this.#rest.length > ANSWER_BYTES_MAX) this.#end("the response is too large");
         return;
       }
       if (answer === "unknown") {
-        this.#end("an answer of unknown length");
+        this.#end("the response has no Content-Length");
         return;
       }
       this.#rest = this.#rest.subarray(answer.length);
@@ -99,7 +99,7 @@ export class Pipeline {
   }
 }
 
-/** Loaded for those only who need it. */
+/** Loaded lazily, because most clusters use plain HTTP. */
 function tls(): typeof Tls {
   return createRequire(import.meta.url)("node:tls") as typeof Tls;
 }
@@ -108,11 +108,11 @@ interface Answer {
   readonly status: number;
   readonly head: string;
   readonly body: Buffer;
-  /** Of all of it. Bytes. */
+  /** Head and body together. Bytes. */
   readonly length: number;
 }
 
-/** Masters say how long each answer is. */
+/** Supports only responses with a Content-Length, which masters always send. */
 function readAnswer(bytes: Buffer): Answer | "more" | "unknown" {
   const headEnd = bytes.indexOf(HEAD_END);
   if (headEnd < 0) return "more";

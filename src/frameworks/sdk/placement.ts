@@ -1,4 +1,4 @@
-// Which of the waiting tasks go on which of the offers: first fit, dealt out in turn, so that they spread over agents.
+// Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
 import type { Offer } from "../../contract/types.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import { TASKS_PER_ACCEPT_MAX } from "./limits.ts";
@@ -7,20 +7,20 @@ import type { TaskRequest } from "./task-request.ts";
 
 export interface Placement<Waiting> {
   readonly offer: Offer;
-  /** At least one. */
+  /** Never empty. */
   readonly tasks: readonly Waiting[];
-  /** More tasks would have fitted than one call takes. */
+  /** More tasks would fit, but one ACCEPT is limited to TASKS_PER_ACCEPT_MAX. */
   readonly isCut: boolean;
 }
 
-/** Thousandths, so that what fits is what Mesos says fits. */
+/** In thousandths, which is the precision of Mesos' scalar arithmetic. */
 interface Capacity {
   readonly ports: OfferedPorts;
   cpus: number;
   mem: number;
 }
 
-/** Takes those that fit out of `waiting`. */
+/** Removes the placed tasks from `pending`. */
 export function place<Waiting extends { readonly request: TaskRequest }>(
   waiting: Waiting[],
   offers: readonly Offer[],
@@ -40,7 +40,7 @@ interface Plan<Waiting> {
   readonly left: Capacity;
   readonly tasks: Waiting[];
   isCut: boolean;
-  /** What stands before it among those that wait is taken, or does not fit: less and less does. */
+  /** Index into the pending tasks. Earlier tasks are placed or do not fit, and the remaining capacity only shrinks. */
   next: number;
 }
 
@@ -48,7 +48,7 @@ function newPlan<Waiting>(offer: Offer): Plan<Waiting> {
   return { offer, left: capacity(offer), tasks: [], isCut: false, next: 0 };
 }
 
-/** False if none of them fits any more, or the plan has as many as one call takes. */
+/** Returns false if no further task fits or the plan is full. */
 function takeNext<Waiting extends { readonly request: TaskRequest }>(
   plan: Plan<Waiting>,
   waiting: readonly Waiting[],
@@ -70,16 +70,19 @@ function takeNext<Waiting extends { readonly request: TaskRequest }>(
   return false;
 }
 
-/** In words: what the task asks for beside the largest that was offered of each. @param offers all that it was shown */
+/** Compares the task's resources with the largest offers, for a warning. */
 export function whyNoneFits(request: TaskRequest, offers: readonly Offer[]): string {
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
-  if (offers.length === 0) return `it needs ${needs}; nothing is offered`;
+  if (offers.length === 0) return `it needs ${needs}; there are no offers`;
   const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
   return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
 }
 
-/** Of a scalar resource, all its parts together: CPUs, MB of memory or disk, GPUs; 0 if it is not offered. */
+/**
+ * Returns the total amount of a scalar resource in an offer, or 0 if the offer has none.
+ * @param name for example `cpus`, `gpus`, `mem` or `disk`; memory and disk are in MB
+ */
 export function amountOf(offer: Offer, name: string): number {
   return thousandthsOf(offer, name) / 1000;
 }

@@ -1,19 +1,22 @@
-// Pods: tasks that are launched together on one agent, or none of them, and that share a network and a sandbox.
+// Pods (task groups): tasks that are launched atomically on one agent and share a network and a sandbox.
 import type { Given } from "../../contract/given.ts";
 import type { ExecutorInfo, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
 
 export interface PodOptions {
-  /** Chosen if left out. A pod that runs takes further groups under its id, if all options are the same again. */
+  /** The executor id. Default: a random id. To add a group to a running pod, pass its id and identical options. */
   readonly id?: string;
-  /** What it takes of the offer beside its tasks: the least that there can be, if left out. CPUs, and MB. */
+  /** CPUs for the executor, in addition to those of the tasks. Default: 0.01. */
   readonly cpus?: number;
   readonly mem?: number;
   readonly disk?: number;
-  /** Further fields of ExecutorInfo, such as the `container` whose networks the tasks share. */
+  /** Additional ExecutorInfo fields, such as the `container` whose networks the tasks share. */
   readonly info?: Partial<ExecutorInfo>;
 }
 
-/** An operation for `accept`. If one of the tasks fails or is killed, the others of its group are killed. */
+/**
+ * Builds a LAUNCH_GROUP operation for `Framework.accept`. If one task fails or is killed, the rest of its group is
+ * killed.
+ */
 export function launchGroup(tasks: readonly TaskInfo[], options?: PodOptions): OfferOperation;
 export function launchGroup(tasks: readonly Given<TaskInfo>[], options?: PodOptions): Given<OfferOperation>;
 export function launchGroup(

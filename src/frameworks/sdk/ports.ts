@@ -1,19 +1,19 @@
-// Ports of an agent that an offer has, and those of them that its tasks publish.
+// Assigns the host ports of an offer to the ports that tasks publish.
 import { hostAddressLabel } from "../../contract/host-address-label.ts";
 import type { NetworkInfo, Offer, Resource } from "../../contract/types.ts";
 
-/** A port of a task's own network that is reached at its agent. */
+/** A container port that is published on a port of the agent. */
 export interface PublishedPort {
   readonly container: number;
-  /** The agent's; any that is offered if left out. */
+  /** The port on the agent. Default: any offered port. */
   readonly host?: number;
-  /** Default: tcp. */
+  /** The transport protocol. Default: `tcp`. */
   readonly protocol?: "tcp" | "udp" | "sctp";
-  /** Address of the agent that it is published at; all of them if left out. */
+  /** The agent's address on which the port is published. Default: all addresses. */
   readonly hostAddress?: string;
 }
 
-/** What is left of an offer's ports while tasks are dealt out to it. */
+/** Tracks which ports of an offer are still free while tasks are placed on it. */
 export class OfferedPorts {
   readonly #ranges: readonly { readonly begin: number; readonly end: number }[];
   readonly #taken = new Set<number>();
@@ -23,7 +23,7 @@ export class OfferedPorts {
     this.#ranges = ports.flatMap(({ ranges }) => ranges?.range ?? []);
   }
 
-  /** The agent's port for each, or null, with nothing taken, if one is not to be had. */
+  /** Reserves and returns a host port for each entry. Returns null, and reserves nothing, if any is unavailable. */
   take(ports: readonly PublishedPort[] = []): readonly number[] | null {
     const chosen = this.#choose(ports);
     for (const port of chosen ?? []) this.#taken.add(port);
@@ -34,7 +34,7 @@ export class OfferedPorts {
     return this.#choose(ports) !== null;
   }
 
-  /** A number may be wanted for several protocols, or at several addresses. */
+  /** The same port number may be requested for several protocols or addresses. */
   #choose(ports: readonly PublishedPort[]): readonly number[] | null {
     const wanted = new Set(ports.flatMap(({ host }) => host ?? []));
     for (const port of wanted) if (!this.#isFree(port)) return null;
@@ -66,7 +66,7 @@ export function portsResource(ports: readonly number[]): Resource {
   return { name: "ports", type: "RANGES", ranges: { range } };
 }
 
-/** Of a task with these ports of its agent; undefined for the agent's own network. */
+/** Returns undefined for host networking. */
 export function networkInfo(
   name: string | undefined,
   ports: readonly PublishedPort[] = [],

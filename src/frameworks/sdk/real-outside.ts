@@ -1,10 +1,10 @@
-// The machine's time and randomness, real sockets and files; or, for a scheduler that a simulation runs, those that are there.
+// The default platform: the real clock, randomness, sockets and files, or the simulated ones inside a simulation.
 import { performance } from "node:perf_hooks";
 import { openTransport } from "./http.ts";
 import { realFiles } from "./id-file.ts";
 import type { Outside, OutsideClock } from "./outside.ts";
 
-/** Timers longer than this would fire at once in Node. Milliseconds. */
+/** Node fires timers with a longer delay immediately. Milliseconds. */
 const DELAY_MS_MAX = 2_147_483_647;
 
 const realClock: OutsideClock = {
@@ -23,15 +23,18 @@ const REAL: Required<Outside> = {
   files: realFiles,
 };
 
-/** By this name `tepui/simulation` leaves a function that says what surrounds the code that calls it; undefined: the real world. */
+/**
+ * Under this global key, `tepui/simulation` installs a function that returns the calling code's simulated platform, if
+ * any.
+ */
 export const SURROUNDINGS: unique symbol = Symbol.for("tepui.surroundings");
 
-/** What is not given is that of the simulation that the caller runs in, or else real. */
+/** Fills in the missing parts from the enclosing simulation or, outside of one, from the real platform. */
 export function outsideOf(given: Partial<Outside> = {}): Required<Outside> {
   return { ...REAL, ...surroundings(), ...given };
 }
 
-/** Whoever calls runs in a simulation. */
+/** Whether the calling code runs in a simulation. */
 export function isSimulated(): boolean {
   return surroundings() !== undefined;
 }

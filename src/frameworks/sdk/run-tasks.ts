@@ -1,5 +1,5 @@
-// Runs a list of tasks to their end on whatever is offered: first fit, spread over agents, retries, and no result lost
-// or counted twice through a change of leader. Enough for batch jobs; anything cleverer is built on `Framework`.
+// A simple batch scheduler: runs a list of tasks to completion, with first-fit placement and retries. No result is lost
+// or counted twice in a master failover. More advanced schedulers use `Framework` directly.
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../contract/types.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { FrameworkError } from "./errors.ts";
@@ -19,59 +19,66 @@ import { WaitingWatch } from "./waiting-watch.ts";
 
 export interface TaskOutcome {
   readonly request: TaskRequest;
-  /** Id under which it ran in the end. */
+  /** The task id of the last attempt. */
   readonly taskId: string;
   readonly status: TaskStatus;
-  /** Where it ran: the agent's `host:port` and the path of its sandbox files there. */
+  /** The sandbox of the last attempt, for `readSandboxFile`. Undefined if the offer had no agent address. */
   readonly sandbox: SandboxAddress | undefined;
-  /** Times that it was started; a launch that never reached an agent is none. */
+  /** The number of attempts. A launch that never reached an agent does not count. */
   readonly attempts: number;
 }
 
 export interface RunTasksOptions {
-  /** Attempts of a task that fails or is lost; default 3. */
+  /** The maximum number of attempts for a task that fails or is lost. Default: 3. */
   readonly attemptsMax?: number;
-  /** How long what no task fits into is refused. Seconds; default 300: more of an agent is offered again at once. */
+  /**
+   * Filter duration for offers that fit no task, in seconds. An agent is offered again earlier if more of its resources
+   * become free. Default: 300.
+   */
   readonly refuseSeconds?: number;
   readonly onLaunch?: (taskId: string, offer: Offer) => void;
   readonly onUpdate?: (taskId: string, status: TaskStatus) => void;
-  /** A task has waited for ten seconds and fits none of the offers; without this it is said as a warning of the process. */
+  /** Called when a task has fit no offer for ten seconds and no other task is running. Default: a process warning. */
   readonly onWaiting?: (request: TaskRequest, reason: string) => void;
 }
 
 interface Waiting {
   readonly request: TaskRequest;
-  /** Earlier ones that were started. */
+  /** Launches so far that reached an agent. */
   readonly attempts: number;
-  /** Earlier ones in all: each has an id of its own. */
+  /** All launches so far. Each has its own task id. */
   readonly launches: number;
 }
 
 interface Running extends Waiting {
   readonly offer: Offer;
-  /** Its fate was asked for and not yet told since the last subscription. */
+  /** The task is being reconciled, and no update has arrived yet. */
   unknown: boolean;
 }
 
-/** Terminal or, in an answer to RECONCILE, a task that the cluster has never heard of: the ACCEPT was lost. */
+/**
+ * Returns true if the status is terminal or TASK_UNKNOWN. Reconciliation reports TASK_UNKNOWN for a task whose launch
+ * was lost.
+ */
 export function hasEnded(status: TaskStatus): boolean {
   return isTerminal(status.state) || status.state === "TASK_UNKNOWN";
 }
 
-/** The name that `hasEnded` had. */
+/** @deprecated Use `hasEnded`. */
 export function isOver(status: TaskStatus): boolean {
   return hasEnded(status);
 }
 
-/** The cluster has never heard of it, or its offer was void already: after a change of leader that is nobody's fault. */
+/** The launch was lost or its offer was already invalid. Both are normal after a master failover. */
 function neverArrived({ state, reason }: TaskStatus): boolean {
   return state === "TASK_UNKNOWN" || reason === "REASON_INVALID_OFFERS";
 }
 
 /**
- * Resolves when every task has finished, or failed for the last time; the outcomes are in the order of the requests. One
- * list at a time: it takes all offers that the framework gets meanwhile. A task whose agent is unreachable is waited for.
- * @throws Error if two requests have one id or a callback throws, FrameworkError if the framework ends before
+ * Runs the tasks until each has finished or used up its attempts, and returns the outcomes in request order. It
+ * consumes all of the framework's offers, so run only one list at a time. It waits for tasks on unreachable agents.
+ * @throws Error if two requests have the same id or a callback throws
+ * @throws FrameworkError if the framework stops or fails first
  */
 export function runTasks(
   framework: Framework,
@@ -94,7 +101,7 @@ class TaskRun {
   private reconcileTimer: OutsideTimer | undefined;
   private reviveTimer: OutsideTimer | undefined;
   private over = false;
-  /** Launches that the master refused since one was taken. */
+  /** Consecutive launches that the master has rejected. */
   private refusals = 0;
 
   constructor(
@@ -141,8 +148,8 @@ class TaskRun {
   }
 
   /**
-   * A new leader, or a broken stream: what was launched may not have arrived, what ended may not have been told, and a
-   * REVIVE may be lost. The cluster keeps what was declined through a change of leader, so it is said again.
+   * After a resubscription, launches, status updates and a REVIVE may all have been lost. Offer filters survive a
+   * master failover, so the REVIVE is repeated.
    */
   private readonly onSubscribed = (): void => {
     if (this.waiting.length > 0) this.tell(this.framework.revive());
@@ -171,8 +178,8 @@ class TaskRun {
   };
 
   /**
-   * What is left of an offer fits none of the tasks that wait. Its agent is offered again as soon as more is free there, and
-   * everything is when a task has to be launched anew, for that revives.
+   * The rest of an offer fits no pending task, so a long filter is safe: the agent is offered again when more of it is
+   * free, and a retry sends REVIVE.
    */
   private refuseSeconds(): number {
     return this.options.refuseSeconds ?? DECLINE_SECONDS;
@@ -190,7 +197,7 @@ class TaskRun {
     }
     const operation: OfferOperation = { type: "LAUNCH", launch: { task_infos: infos } };
     try {
-      // What is left of the offer is for the tasks that had no place in the call.
+      // If the call was full, the rest of the offer is needed again immediately.
       const refuseSeconds = placement.isCut ? 0 : this.refuseSeconds();
       await this.framework.accept([placement.offer], [operation], refuseSeconds);
       this.refusals = 0;
@@ -254,7 +261,7 @@ class TaskRun {
     this.finishIfDone();
   };
 
-  /** One for all that have to be launched anew at about the same time. */
+  /** Debounced, so that retries at about the same time share one REVIVE. */
   private revive(): void {
     this.reviveTimer ??= this.framework.clock.after(REVIVE_GAP_MS, () => {
       this.reviveTimer = undefined;
@@ -282,7 +289,7 @@ class TaskRun {
     tell();
   }
 
-  /** A call that is lost is made good by the next subscription; one that is refused is an error of ours. */
+  /** A lost call is repaired after the next subscription. A rejected call fails the run. */
   private tell(call: Promise<void>): void {
     call.catch((error: unknown) => {
       if (error instanceof FrameworkError && error.code !== "refused") return;

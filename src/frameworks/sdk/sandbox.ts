@@ -1,17 +1,19 @@
-// Reads a task's files from its agent (`/files/download`, from any byte on).
+// Reads a task's files from its agent through `/files/download`.
 import type { IncomingMessage } from "node:http";
 import { requestCluster } from "../../contract/cluster-request.ts";
 import { headersOf, type Identity, trustOf } from "./identity.ts";
 import type { SandboxAddress } from "./task-request.ts";
 
-/** The agent does not answer. Milliseconds. */
+/** Idle timeout of a download. Milliseconds. */
 const ANSWER_TIMEOUT_MS = 10_000;
-/** More of one file is not taken into memory at once. Bytes. */
+/** The most that one call reads into memory. Bytes. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
- * The bytes of a sandbox file from `offset` on, FILE_BYTES_MAX at the most; empty if there is nothing more yet.
- * @throws Error if it cannot be read
+ * Reads a file from a task's sandbox, starting at byte `offset`. Returns at most 256 MiB, and an empty buffer at the
+ * end of the file.
+ * @param name path relative to the sandbox, for example `stdout`
+ * @throws Error if the file cannot be read
  */
 export function readSandboxFile(
   sandbox: SandboxAddress,
@@ -42,7 +44,7 @@ export function readSandboxFile(
       response.once("error", reject);
     };
     const outgoing = requestCluster(url, options, onResponse, trustOf(identity));
-    outgoing.once("timeout", () => outgoing.destroy(new Error(`${sandbox.agent} does not answer`)));
+    outgoing.once("timeout", () => outgoing.destroy(new Error(`the request to ${sandbox.agent} timed out`)));
     outgoing.once("error", reject);
     outgoing.end();
   });

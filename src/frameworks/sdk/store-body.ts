@@ -1,10 +1,13 @@
-// What masters answer about a store: a text, or lines that go on coming.
+// Reads the body of a store response, either as a whole or as a stream of lines.
 import { STORE_UNREAD_CHARACTERS_MAX } from "./limits.ts";
 import type { OutsideClock, OutsideTimer, TransportAnswer } from "./outside.ts";
 
 const LINE_FEED = 0x0a;
 
-/** All of it; null if it breaks off. @param silenceMsMax after which the master is taken for dead */
+/**
+ * Returns the whole body, or null if it is truncated.
+ * @param idleTimeoutMs the response is aborted after this time without data
+ */
 export function wholeText(
   answer: TransportAnswer,
   clock: OutsideClock,
@@ -28,7 +31,10 @@ export function wholeText(
   });
 }
 
-/** Lines as they come. Whoever reads them slowly is cut off, and finds the rest at the master. */
+/**
+ * Reads a streamed body line by line. Closes the stream if the consumer falls too far behind; the watch then resumes
+ * from its last revision.
+ */
 export class Lines {
   readonly #answer: TransportAnswer;
   readonly #clock: OutsideClock;
@@ -40,7 +46,7 @@ export class Lines {
   #silence: { cancel(): void } | undefined;
   #wake: () => void = () => undefined;
 
-  /** @param silenceMsMax after which the master is taken for dead */
+  /** @param idleTimeoutMs the stream is closed after this time without data */
   constructor(answer: TransportAnswer, clock: OutsideClock, silenceMsMax: number) {
     this.#answer = answer;
     this.#clock = clock;
@@ -49,7 +55,7 @@ export class Lines {
     answer.read({ onBytes: (bytes) => this.#take(bytes), onEnd: () => this.end() });
   }
 
-  /** Undefined when there are no more. */
+  /** Returns undefined at the end of the stream. */
   async next(): Promise<string | undefined> {
     while (this.#lines.length === 0 && !this.#isOver) {
       await new Promise<void>((resolve) => {

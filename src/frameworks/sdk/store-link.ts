@@ -1,5 +1,5 @@
-// Questions to the leader about a store, asked until there is an answer: masters come and go meanwhile. Each may be asked twice,
-// for a change that comes again is not carried out again.
+// Sends requests to the leading master, following redirects and retrying across failovers. Retries are safe because the
+// masters deduplicate store changes by id.
 import { leaderOf, textOf } from "./answers.ts";
 import { FrameworkError } from "./errors.ts";
 import {
@@ -15,14 +15,14 @@ import type { Outside, Transport, TransportAnswer, TransportRequest } from "./ou
 import { wholeText } from "./store-body.ts";
 
 export interface StoreLinkOptions {
-  /** `host:port` of any or all masters. */
+  /** `host:port` of one or more masters. */
   readonly masters: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
   readonly transport: Transport;
   readonly outside: Outside;
-  /** How long a question waits for a leader that answers it. Milliseconds. */
+  /** How long a request is retried until a leader responds. Milliseconds. */
   readonly patienceMs: number;
-  /** Links that share it do not each have to find the leader, past masters whose machines are down. */
+  /** Clients that share a route find the leader only once, which is slow while some masters are down. */
   readonly route?: Route;
 }
 
@@ -33,19 +33,19 @@ export interface Route {
 }
 
 export interface Question extends Pick<TransportRequest, "method" | "path" | "body" | "isStream" | "signal"> {
-  /** It takes the master a while to have it. */
+  /** The master may need a long time to respond. */
   readonly isLong?: boolean;
 }
 
 interface Attempt {
   readonly answer?: TransportAnswer;
   readonly problem?: string;
-  /** It is known who leads. */
+  /** The response redirected to the leader. */
   readonly isElsewhere?: boolean;
 }
 
 const TOO_MANY_CALLS = 429;
-/** Another master, or the same one a little later, answers otherwise. One of an older version has no such path (404). */
+/** Retryable statuses. A master of an older release responds with 404. */
 const PASSING: ReadonlySet<number> = new Set([307, 404, TOO_MANY_CALLS, 503]);
 
 export class StoreLink {
@@ -58,8 +58,8 @@ export class StoreLink {
   }
 
   /**
-   * The answer of the leader, unless that is lost before. @throws FrameworkError "refused" if it refuses who asks or how,
-   * "connection-lost" if nobody answers in time, "stopped" with the signal
+   * Returns the leader's response. Its body can still be truncated by a failover.
+   * @throws FrameworkError "connection-lost" if no leader responds in time, "stopped" if the signal is aborted
    */
   async ask(question: Question): Promise<TransportAnswer> {
     const { clock } = this.#options.outside;
@@ -67,13 +67,13 @@ export class StoreLink {
     for (let failures = 0; ; failures++) {
       const { answer, problem = "", isElsewhere } = await this.#attempt(question);
       if (answer !== undefined) return answer;
-      if (question.signal?.aborted === true) throw new FrameworkError("stopped", "it was called off");
+      if (question.signal?.aborted === true) throw new FrameworkError("stopped", "the request was aborted");
       if (clock.monotonicMs() >= until) throw new FrameworkError("connection-lost", problem);
       if (isElsewhere !== true || failures >= REDIRECTS_MAX) await this.pause(failures, question.signal);
     }
   }
 
-  /** The same with the text of the answer, however long. */
+  /** Like `request`, but reads the whole body and retries if it is truncated. */
   async askText(question: Question): Promise<{ readonly status: number; readonly text: string }> {
     for (let failures = 0; ; failures++) {
       const answer = await this.ask(question);
@@ -83,7 +83,7 @@ export class StoreLink {
     }
   }
 
-  /** Longer from one failure to the next. */
+  /** Exponential backoff with jitter. */
   pause(failures: number, signal?: AbortSignal): Promise<void> {
     const { clock, random } = this.#options.outside;
     const round = Math.floor(failures / this.#options.masters.length);
@@ -120,8 +120,8 @@ export class StoreLink {
       const text = await textOf(answer, outside.clock);
       const said =
         answer.status === 404
-          ? "is of an older version, without stores"
-          : `answered ${answer.status} ${text}`;
+          ? "runs an older release that has no key-value store"
+          : `responded with ${answer.status} ${text}`;
       return { problem: `${master} ${said}`.trimEnd(), isElsewhere: leader !== undefined };
     } catch (error) {
       this.#lost(master, undefined);
@@ -129,7 +129,7 @@ export class StoreLink {
     }
   }
 
-  /** Others may have found another leader meanwhile. */
+  /** A concurrent request may already have found the new leader. */
   #lost(master: string, next: string | undefined): void {
     if (this.#route.leader === undefined || this.#route.leader === master) this.#route.leader = next;
   }

@@ -1,63 +1,67 @@
-// The words of the store that masters keep for frameworks: what it holds, what can be asked of it, and how it refuses.
+// Types of the key-value store that the masters provide to frameworks.
 
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 
 /**
- * Keys with versions in the masters' replicated log: for what a framework must remember. `Store` speaks with a cluster; write
- * against this interface, and a test can have one in memory.
+ * A versioned key-value store for a framework's state. `Store` implements it on the masters' replicated log. Code that
+ * depends on this interface can be tested with an in-memory implementation.
  */
 export interface KeyStore {
   get(key: string): Promise<StoreEntry | undefined>;
-  /** All whose keys begin so, as they are at one moment, in the order of the keys' code units. */
+  /** Returns a consistent snapshot of all entries whose keys start with `prefix`, sorted by UTF-16 code units. */
   list(prefix?: string): Promise<StoreListing>;
-  /** All or nothing, and once: also where the leader changes meanwhile. */
+  /** Applies a transaction atomically and exactly once, even across a master failover. */
   change(change: StoreChange): Promise<Result<StoreChanged, StoreRefusal>>;
   /**
-   * Every change after that revision to keys that begin so, in order, each once; goes on over a change of leader. It begins with
-   * a listing if no revision is given. One comes as well where the changes since are no longer known: what it does not hold is
-   * gone. Ends with the loop over it, or with the signal.
+   * Yields every change after `afterRevision` to keys that start with `prefix`, in order and exactly once, even across
+   * a master failover. Starts with a full listing if no revision is given. A listing is also sent if the changes since
+   * the revision are no longer available; it replaces all earlier state. The watch ends when the loop exits or the
+   * signal is aborted.
    */
   watch(prefix?: string, afterRevision?: number, signal?: AbortSignal): AsyncIterable<StoreNews>;
 }
 
 export interface StoreEntry {
   readonly key: string;
-  /** Text; JSON by custom. */
+  /** The value: any text, by convention JSON. */
   readonly value: string;
-  /** Revision of its last change: never 0. */
+  /** The revision of the key's last change. Never 0. */
   readonly version: number;
-  /** Encrypted before it reached the masters' log. */
+  /** Set if the value is encrypted in the masters' log. */
   readonly secret?: true;
 }
 
 export type StoreValue = string | { readonly value: string; readonly secret: true };
 
 export interface StoreListing {
-  /** Of the cluster when this was so: where a watch goes on. */
+  /** The cluster's revision at the time of the snapshot. Pass it to `watch` to continue from there. */
   readonly revision: number;
   readonly entries: readonly StoreEntry[];
 }
 
 export interface StoreChange {
-  /** The versions that keys must have; 0: there is none. These keys need not be among those that change. */
+  /**
+   * Preconditions: the version that each key must have, or 0 if it must not exist. The keys need not be among those
+   * changed.
+   */
   readonly expect?: Readonly<Record<string, number>>;
   readonly put?: Readonly<Record<string, StoreValue>>;
-  /** Those that there are none of are left out. */
+  /** Keys to delete. Missing keys are ignored. */
   readonly delete?: readonly string[];
-  /** Requests of the framework's own users that led to this change, for the audit log. */
+  /** The requests of the framework's own users that caused this change, for the audit log. */
   readonly onBehalfOf?: readonly UserRequest[];
 }
 
-/** `revision` is the version of all keys that were put. */
+/** The result of a successful change. */
 export interface StoreChanged {
   readonly revision: number;
 }
 
 export type StoreRefusal =
-  /** These keys do not have the version that was expected. */
+  /** A precondition failed: `keys` do not have the expected versions. */
   | { readonly kind: "conflict"; readonly keys: readonly string[] }
-  /** A limit of a value, of one change or of the owner; `message` names it. */
+  /** A value, the change or the owner's total exceeds a size limit. `message` names the limit. */
   | { readonly kind: "too-large"; readonly message: string };
 
 export type StoreNews =

@@ -1,4 +1,4 @@
-// A framework's place for what it must remember, in the masters' replicated log. It can be read before subscribing.
+// The client of the masters' key-value store. It does not need a subscribed framework.
 
 import { compareText } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -23,23 +23,29 @@ import type {
 } from "./store-types.ts";
 
 export interface StoreOptions extends Identity {
-  /** `host:port` of any or all masters, as a list or with commas; the leader is found from there. */
+  /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
   readonly masters: string | readonly string[];
-  /** Each principal has its own stores; the first change makes one. */
+  /** The store's name, which is scoped to its owner. The first change creates the store. */
   readonly name: string;
-  /** Whose it is, for who may use the stores of others; the caller's own if left out. */
+  /**
+   * The principal that owns the store. Default: the authenticated principal. Using another principal's store requires
+   * permission.
+   */
   readonly owner?: string;
-  /** The store is removed with this framework, from the next change on. Without it, it stays for whoever comes next. */
+  /**
+   * Ties the store to a framework, starting with the next change: it is deleted when the framework is removed. Default:
+   * the store is retained.
+   */
   readonly frameworkId?: string;
-  /** How long a call waits for a leader that answers it. Milliseconds; default a minute. */
+  /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number;
-  /** Time, randomness and connections, for a simulation. What is left out is real. */
+  /** @deprecated Use `platform`. */
   readonly outside?: Partial<Outside>;
 }
 
-/** An entry as masters tell it. */
+/** An entry as the masters send it. */
 interface ShownEntry extends StoreEntry {
-  /** A secret that is not shown. */
+  /** A secret that the master cannot decrypt. */
   readonly hidden?: true;
 }
 
@@ -53,7 +59,10 @@ type Line =
       readonly deleted: readonly string[];
     };
 
-/** Its calls throw a FrameworkError if the masters refuse who asks or how, or if none answers in time. */
+/**
+ * A key-value store in the masters' replicated log. Its methods throw a FrameworkError if the masters reject the
+ * request or its credentials, or if no leader responds in time.
+ */
 export class Store implements KeyStore {
   readonly #path: string;
   readonly #whose: Readonly<Record<string, string>>;
@@ -62,7 +71,7 @@ export class Store implements KeyStore {
   readonly #transport: Transport;
   readonly #link: StoreLink;
 
-  /** @throws Error if `masters` names none, or something that is no address */
+  /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: StoreOptions) {
     const { name, owner, frameworkId, patienceMs = STORE_PATIENCE_MS } = options;
     this.#whose = owner === undefined ? {} : { owner };
@@ -103,7 +112,7 @@ export class Store implements KeyStore {
     });
     const { status, text } = await this.#link.askText({ method: "POST", path: this.#pathWith({}), body });
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);
-    // An older master does not know the field, and the change matters more than its audit record.
+    // An older master rejects `onBehalfOf`, and the change matters more than its audit record.
     if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) return err({ kind: "conflict", keys: (JSON.parse(text) as { keys: string[] }).keys });
     if (status === 413) return err({ kind: "too-large", message: messageIn(text) });
@@ -133,7 +142,7 @@ export class Store implements KeyStore {
     }
   }
 
-  /** Breaks off what is under way. A store that is no longer used holds nobody up without it. */
+  /** Aborts the requests in flight. Optional: an idle store does not keep the process alive. */
   close(): void {
     this.#transport.close();
   }
@@ -145,7 +154,7 @@ export class Store implements KeyStore {
     return listingOf(JSON.parse(text) as StoreListing);
   }
 
-  /** Undefined when it was called off. */
+  /** Returns undefined if the signal is aborted or no leader responds. */
   async #follow(
     prefix: string,
     after: number | undefined,
@@ -170,7 +179,7 @@ export class Store implements KeyStore {
     return `${this.#path}?${new URLSearchParams({ ...query, ...this.#whose })}`;
   }
 
-  /** By which masters know a change that comes again. */
+  /** The masters use this id to deduplicate a retried change. */
   #newId(): string {
     const { random } = this.#outside;
     return Array.from({ length: 4 }, () => random.uint32().toString(36)).join("-");
@@ -193,12 +202,12 @@ function listingOf({ revision, entries }: StoreListing): StoreListing {
   return { revision, entries: [...entries].sort((a, b) => compareText(a.key, b.key)) };
 }
 
-/** Nobody is to take an empty text for it. */
+/** Throws, so that the empty value is not mistaken for the secret. */
 function refuseHidden({ key, hidden }: ShownEntry): void {
   if (hidden === true)
     throw new FrameworkError(
       "refused",
-      `The secret "${key}" cannot be read: this master has another --store-key, or none`,
+      `The secret "${key}" cannot be read: this master has a different --store-key, or none`,
     );
 }
 

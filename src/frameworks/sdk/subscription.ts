@@ -1,5 +1,5 @@
-// Keeps one subscription alive: finds the leader, subscribes, reads events, notices silence and broken streams, backs
-// off and begins again under the same framework id. What the events mean is the framework's business.
+// Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
+// streams, and resubscribes with backoff under the same framework id.
 import { decodeJson, encodeJson } from "../../contract/codec.ts";
 import type { Given } from "../../contract/given.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -27,7 +27,7 @@ import {
 import type { Outside, OutsideTimer, Transport, TransportAnswer } from "./outside.ts";
 import { Turns } from "./turns.ts";
 
-/** What a framework says of itself when it subscribes. */
+/** The contents of a SUBSCRIBE call. */
 export interface SubscriptionTerms {
   readonly info: FrameworkInfo;
   readonly suppressedRoles: readonly string[];
@@ -35,20 +35,20 @@ export interface SubscriptionTerms {
 }
 
 export interface SubscriptionOptions {
-  /** `host:port` of any or all masters. */
+  /** `host:port` of one or more masters. */
   readonly masters: readonly string[];
-  /** By which masters know who calls; empty for nobody. */
+  /** Authorization headers. Empty without credentials. */
   readonly headers: Readonly<Record<string, string>>;
   readonly outside: Pick<Outside, "clock" | "random">;
   readonly transport: Transport;
-  /** Asked at each subscription. */
+  /** Called for every SUBSCRIBE. */
   readonly terms: () => SubscriptionTerms;
   readonly onEvent: (event: SchedulerEvent) => void;
-  /** A new one follows by itself. */
+  /** The next attempt follows automatically. */
   readonly onAttemptFailed: (master: string, reason: string) => void;
-  /** The stream broke; a new attempt follows by itself. */
+  /** The stream broke. The next attempt follows automatically. */
   readonly onBroken: (reason: string) => void;
-  /** The master refuses this framework for good. */
+  /** The master rejected or ended the subscription permanently. */
   readonly onFatal: (error: FrameworkError) => void;
 }
 
@@ -70,7 +70,7 @@ export class Subscription {
   private stream: Stream | null = null;
   private subscribed = false;
   private nextMaster = 0;
-  /** Attempts that failed since the last subscription. */
+  /** Failed attempts since the last successful subscription. */
   private failures = 0;
   private retry: OutsideTimer | undefined;
   private silence: OutsideTimer | undefined;
@@ -81,12 +81,12 @@ export class Subscription {
     this.options = options;
   }
 
-  /** `host:port` of the leader that serves the stream, while there is one. */
+  /** `host:port` of the leader, while a stream is open. */
   master(): string | undefined {
     return this.stream?.master;
   }
 
-  /** @param frameworkId of an earlier run */
+  /** @param frameworkId the id of an earlier run, if any */
   start(frameworkId: string | undefined): void {
     this.frameworkId = frameworkId;
     void this.attempt(undefined, 0);
@@ -112,13 +112,13 @@ export class Subscription {
   private openStream(): Stream {
     if (this.stopped) throw new FrameworkError("stopped", "the framework has been stopped");
     if (this.stream === null || !this.subscribed) {
-      throw new FrameworkError("not-connected", "there is no subscription at the moment");
+      throw new FrameworkError("not-connected", "the framework is not subscribed");
     }
     return this.stream;
   }
 
   private async send(stream: Stream, call: Given<Omit<SchedulerCall, "framework_id">>): Promise<void> {
-    // What has waited for its turn longer than its subscription lasted was meant for that one: offers have gone with it.
+    // A call that was queued under an earlier subscription is dropped, because its offers are invalid now.
     if (this.openStream() !== stream || this.frameworkId === undefined) {
       throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
     }
@@ -136,7 +136,8 @@ export class Subscription {
       });
       judge(answer.status, await textOf(answer, this.options.outside.clock));
     } catch (error) {
-      // With a new subscription a call that is still on its way is refused, so that what is asked afterwards is certain.
+      // Resubscribing makes the master reject the call if it is still in flight, so that a later reconciliation is
+      // conclusive.
       if (error instanceof FrameworkError && error.code !== "refused") this.broken(stream, error.message);
       throw error;
     }
@@ -158,7 +159,7 @@ export class Subscription {
       if (answer.status === 200 && streamId !== undefined) this.follow({ master, streamId, answer });
       else if (answer.status === 200) {
         answer.close();
-        this.failed(master, "the answer has no Mesos-Stream-Id: is this a master?");
+        this.failed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
       } else await this.refused(master, answer, redirects);
     } catch (error) {
       this.failed(master, error instanceof Error ? error.message : String(error));
@@ -180,7 +181,7 @@ export class Subscription {
     else if (status >= 400 && status < 500) {
       this.stop();
       this.options.onFatal(new FrameworkError("refused", text, status));
-    } else this.failed(master, `it answered ${status} ${text}`.trim());
+    } else this.failed(master, `it responded with ${status} ${text}`.trim());
   }
 
   private subscribeBody(): string {
@@ -217,7 +218,7 @@ export class Subscription {
     if (this.stream !== stream) return;
     const event = decodeJson(messageTypes.SchedulerEvent, Buffer.from(record).toString("utf8"));
     if (!event.ok) {
-      this.broken(stream, `an event that is no event: ${event.error}`);
+      this.broken(stream, `invalid event: ${event.error}`);
       return;
     }
     if (event.value.subscribed !== undefined) this.onSubscribed(event.value.subscribed);
@@ -256,7 +257,7 @@ export class Subscription {
     this.later();
   }
 
-  /** Waits grow with every round through the masters, not with every master: a new leader is to be found soon. */
+  /** The backoff grows once per round of all masters, not per attempt, so that a new leader is found quickly. */
   private later(): void {
     if (this.stopped) return;
     const round = Math.floor(this.failures++ / Math.max(1, this.options.masters.length));
@@ -267,10 +268,10 @@ export class Subscription {
   }
 }
 
-/** @throws FrameworkError unless the call was taken */
+/** @throws FrameworkError unless the master accepted the call */
 function judge(status: number, text: string): void {
   if (status === 202 || status === 200) return;
-  const message = `the master answered ${status} ${text}`;
+  const message = `the master responded with ${status} ${text}`;
   if (status === 307 || isOfOldStream(status, text)) {
     throw new FrameworkError("not-connected", message, status);
   }
@@ -278,7 +279,7 @@ function judge(status: number, text: string): void {
   throw new FrameworkError("connection-lost", message, status);
 }
 
-/** The master knows a newer subscription of this framework, or none: the stream is over, its end not here yet. */
+/** The master has already replaced or closed this stream. Mesos reports that only in the message text. */
 function isOfOldStream(status: number, text: string): boolean {
   return (
     (status === 403 && text.includes("not subscribed")) ||

@@ -1,4 +1,4 @@
-// A task as a framework's author describes it, and the messages that it becomes.
+// A task description for framework authors, and its conversion to a Mesos TaskInfo.
 import type {
   CommandInfo,
   CommandInfoURI,
@@ -13,37 +13,37 @@ import { healthCheckOf, type TaskHealthCheck, wordsOf } from "./health-check.ts"
 import { networkInfo, OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
 
 export interface TaskRequest {
-  /** Unique among the tasks of the framework. A retry has `.2`, `.3` … appended. */
+  /** The task id, unique within the framework. `runTasks` appends `.2`, `.3` and so on for retries. */
   readonly id: string;
   readonly name?: string;
-  /** CPUs, thousandths at the finest. */
+  /** The number of CPUs, with a precision of 0.001. */
   readonly cpus: number;
-  /** Megabytes. */
+  /** Memory, in MB. */
   readonly mem: number;
-  /** A command line for /bin/sh, or a program with its arguments. With no words the image says what runs. */
+  /** A command line for /bin/sh, or an argument vector. An empty array runs the image's default command. */
   readonly command: string | readonly string[];
-  /** Image to run in: a reference, or the path of an OCI archive on the agent. Only with the containerd runtime. */
+  /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */
   readonly image?: string;
   /**
-   * What it joins instead of the agent's own network: `bridge`, `none` (only loopback), or the name of a CNI network of the
-   * agent. Default: `bridge` if it publishes ports, else `host`, the agent's.
+   * The network to join: `host`, `bridge`, `none` (loopback only), or the name of a CNI network on the agent. Default:
+   * `bridge` if the task publishes ports, otherwise `host`.
    */
   readonly network?: string;
   readonly ports?: readonly PublishedPort[];
-  /** What else Mesos' message can say of its container. */
+  /** Additional ContainerInfo fields. */
   readonly container?: Partial<ContainerInfo>;
-  /** Most that it gets, where that is more than what it is given for sure: `{ mem: { value: 512 } }`, in megabytes. */
+  /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
   readonly limits?: NonNullable<TaskInfo["limits"]>;
   readonly user?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /**
-   * Files that are in the sandbox when the command starts, archives extracted: addresses (http, https) or absolute paths on
-   * the agent, or Mesos' messages, which can say more.
+   * Files to fetch into the sandbox before the command starts; archives are extracted. Each is an HTTP or HTTPS URL, an
+   * absolute path on the agent, or a Mesos `CommandInfo.URI`.
    */
   readonly uris?: readonly (string | CommandInfoURI)[];
-  /** From SIGTERM to SIGKILL when somebody kills it. Default: 3, or what the agent says. */
+  /** Seconds from SIGTERM to SIGKILL when the task is killed. Default: the agent's setting, normally 3. */
   readonly killGraceSeconds?: number;
-  /** Without one a task is well as long as it runs. */
+  /** A health check that the agent runs. Without one, a running task counts as healthy. */
   readonly healthCheck?: TaskHealthCheck;
 }
 
@@ -53,8 +53,9 @@ export interface SandboxAddress {
 }
 
 /**
- * A TaskInfo for the offer's agent and role. @param ports of the offer; to be given where several of its tasks publish any
- * @throws Error if the offer does not have those that the task publishes
+ * Builds a TaskInfo for the offer's agent and role.
+ * @param ports the offer's free ports; pass the same object for all tasks on one offer that publish ports
+ * @throws Error if the offer lacks the ports that the task publishes
  */
 export function taskInfo(
   taskId: string,
@@ -89,7 +90,7 @@ export function taskInfo(
   };
 }
 
-/** @param graceSeconds from SIGTERM to SIGKILL */
+/** @param graceSeconds time from SIGTERM to SIGKILL */
 export function killAfter(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
 }
@@ -118,7 +119,7 @@ function commandInfo(request: TaskRequest): CommandInfo {
   };
 }
 
-/** Undefined if the agent has told no address. A command task's executor has the task's id. */
+/** Returns undefined if the offer has no agent address. A command task's executor id equals its task id. */
 export function sandboxOf(offer: Offer, taskId: string): SandboxAddress | undefined {
   const address = offer.url?.address;
   if (address?.port === undefined) return undefined;

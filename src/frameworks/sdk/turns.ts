@@ -1,5 +1,4 @@
-// A place for so many at once, in the order of asking. Asking costs the same however many wait: tens of thousands do
-// when a framework acknowledges all that its tasks have reported.
+// A FIFO semaphore. Queueing takes constant time, because tens of thousands of acknowledgements may be waiting.
 
 interface Waiting {
   readonly begin: () => void;
@@ -16,7 +15,7 @@ export class Turns {
     this.#places = places;
   }
 
-  /** Runs `work` as soon as there is a place for it. */
+  /** Runs `work` as soon as a permit is free. */
   async take<T>(work: () => Promise<T>): Promise<T> {
     if (this.#taken < this.#places) this.#taken++;
     else await new Promise<void>((begin) => this.#wait(begin));
@@ -34,7 +33,7 @@ export class Turns {
     this.#last = waiting;
   }
 
-  /** The place goes to who has waited longest. */
+  /** Hands the permit to the oldest waiter. */
   #leave(): void {
     const waiting = this.#first;
     if (waiting === null) {

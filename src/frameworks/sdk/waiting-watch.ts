@@ -1,4 +1,4 @@
-// Says why a task of a list is not launched, once it has waited for long: silence would look like work.
+// Reports why a task of `runTasks` has not been launched for a long time, so that a stuck run does not look busy.
 import type { Offer } from "../../contract/types.ts";
 import { SILENT_WAIT_MS_MAX } from "./limits.ts";
 import type { OutsideClock, OutsideTimer } from "./outside.ts";
@@ -14,19 +14,22 @@ export class WaitingWatch {
   #timer: OutsideTimer | undefined;
   readonly #isIdle: () => boolean;
 
-  /** @param isIdle nothing of the list runs: while something does, its room is what the others wait for */
+  /** @param isIdle whether no task is running; while one is, pending tasks are just waiting for its resources */
   constructor(
     clock: OutsideClock,
     isIdle: () => boolean,
     say: (request: TaskRequest, reason: string) => void = (request, reason) =>
-      warn("TEPUI_TASK_WAITS", `task "${request.id}" waits: ${reason}`),
+      warn("TEPUI_TASK_WAITS", `task "${request.id}" is pending: ${reason}`),
   ) {
     this.#clock = clock;
     this.#isIdle = isIdle;
     this.#say = say;
   }
 
-  /** @param request the first that waits @param offers those that nothing fitted into */
+  /**
+   * @param request the first pending task
+   * @param offers the offers that fit no task
+   */
   look(request: TaskRequest | undefined, offers: readonly Offer[]): void {
     this.#request = request;
     if (request === undefined) {
@@ -37,7 +40,7 @@ export class WaitingWatch {
     this.#timer ??= this.#clock.after(SILENT_WAIT_MS_MAX, () => this.#judge());
   }
 
-  /** Something was launched: the list gets on. */
+  /** Resets the timer, because the run has made progress. */
   placed(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

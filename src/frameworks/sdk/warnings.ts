@@ -1,4 +1,4 @@
-// What an author should know and no handler is there for: as a warning of the process, which Node prints.
+// Emits a process warning, which Node prints, for problems that no event handler receives.
 
 export function warn(code: string, message: string): void {
   process.emitWarning(message, { type: "TepuiWarning", code });

@@ -1,5 +1,4 @@
-// What a framework asks of its offers, in short forms, and the messages that say so: in which roles, from which agents,
-// how much at least, and not now.
+// A framework's offer preferences, and their conversion to Mesos' offer constraints and offer filters.
 import type {
   FrameworkInfo,
   SchedulerAttributeConstraint,
@@ -8,38 +7,40 @@ import type {
 } from "../../contract/types.ts";
 
 export interface OfferWishes {
-  /** Roles to take offers for; default `*`. */
+  /** The roles to receive offers for. Default: `["*"]`. */
   readonly roles?: readonly string[];
-  /** Those of the roles that get no offers until `revive` (SUPPRESS from the start). Default: none. */
+  /** The roles that get no offers until `revive` is called. Default: none. */
   readonly suppressedRoles?: readonly string[];
   /**
-   * By role, which agents to be offered: those that satisfy all constraints of one of the groups. Checked by the master,
-   * so that other agents cost no offer and no decline. A role that is left out takes any agent.
+   * For each role, restricts offers to agents that satisfy all constraints of at least one group. The master evaluates
+   * them, which saves an offer and a decline for every other agent. A role without an entry accepts all agents.
    */
   readonly offerConstraints?: Readonly<Record<string, readonly (readonly OfferConstraint[])[]>>;
   /**
-   * By role, the least that an offer must hold: all of one of these sets, amounts by name (`[{ cpus: 2, mem: 1024 }]`; mem
-   * and disk in MB). It stands in place of the cluster's own minimum; an empty list asks for nothing. A role that is left out
-   * has the cluster's minimum.
+   * For each role, the minimum size of an offer: it must contain at least one of the listed sets, for example `[{ cpus:
+   * 2, mem: 1024 }]` (`mem` and `disk` in MB). Overrides the cluster's minimum; an empty list means no minimum. A role
+   * without an entry uses the cluster's minimum.
    */
   readonly minimumOffers?: Readonly<Record<string, readonly Readonly<Record<string, number>>[]>>;
   /**
-   * Whether to be offered agents in other regions than the master's (REGION_AWARE); `domain` of an offer says where its
-   * agent stands. Default: false.
+   * Whether to receive offers from agents outside the master's region (REGION_AWARE). An offer's `domain` gives the
+   * agent's region and zone. Default: false.
    */
   readonly regionAware?: boolean;
-  /** Whether to be offered agents with GPUs (GPU_RESOURCES). Default: false. */
+  /** Whether to receive offers from agents with GPUs (GPU_RESOURCES). Default: false. */
   readonly gpus?: boolean;
 }
 
-/** One thing about one attribute of an agent, or about its host name, region or zone. */
+/** A condition on an agent's attribute, hostname, region or zone, for example `{ attribute: "rack", equals: "r1" }`. */
 export type OfferConstraint = OfferConstraintSubject & OfferConstraintTest;
 
 export type OfferConstraintSubject =
-  /** The agent's first attribute of that name. */
   { readonly attribute: string } | { readonly agent: "hostname" | "region" | "zone" };
 
-/** Attributes that are no texts, such as numbers, pass the last four. Expressions are RE2's and match the whole text. */
+/**
+ * The predicate of an offer constraint. Non-text attributes, such as numbers, pass every predicate except `exists`.
+ * Regular expressions use RE2 syntax and must match the whole value.
+ */
 export type OfferConstraintTest =
   | { readonly exists: boolean }
   | { readonly equals: string }

@@ -1,4 +1,4 @@
-// The SDK against a master of few words: how it finds a leader, keeps a subscription, and what it makes of answers.
+// The SDK against a scripted master: leader discovery, resubscription and the handling of responses.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile } from "node:fs/promises";
@@ -43,10 +43,10 @@ const status = {
   uuid: "AAAAAAAAAAAAAAAAAAAAAA==",
 } as const;
 
-/** The event as it stands on the wire. */
+/** The event in its wire format. */
 const update = JSON.stringify({ type: "UPDATE", update: { status } });
 
-test("a redirect is followed, whoever was asked", async () => {
+test("follows a redirect to the leader", async () => {
   const [follower, leader] = [await newMaster(), await newMaster()];
   follower.redirectTo = leader.address;
   const framework = frameworkOf(follower.address);
@@ -55,7 +55,7 @@ test("a redirect is followed, whoever was asked", async () => {
   expect(framework.id()).toBe("f-1");
 });
 
-test("masters that do not answer are passed over", async () => {
+test("skips masters that do not respond", async () => {
   const gone = await newMaster();
   const address = gone.address;
   await gone.close();
@@ -65,7 +65,7 @@ test("masters that do not answer are passed over", async () => {
   expect(framework.leader()).toBe(leader.address);
 });
 
-test("two masters that send to each other are asked in vain, but not without end", async () => {
+test("backs off when two masters redirect to each other", async () => {
   const [one, other] = [await newMaster(), await newMaster()];
   one.redirectTo = other.address;
   other.redirectTo = one.address;
@@ -77,7 +77,7 @@ test("two masters that send to each other are asked in vain, but not without end
   expect(framework.leader()).toBe(one.address);
 });
 
-test("a broken stream is told, and taken up under the same framework id", async () => {
+test("reports a broken stream and resubscribes with the same framework id", async () => {
   const { master, framework } = await subscribed();
   const broken: string[] = [];
   framework.on("disconnected", ({ reason }) => void broken.push(reason));
@@ -87,7 +87,7 @@ test("a broken stream is told, and taken up under the same framework id", async 
   expect(broken).toHaveLength(1);
 });
 
-test("a silent stream is given up after three heartbeat intervals", async () => {
+test("closes a stream after three missed heartbeats", async () => {
   const master = await newMaster();
   master.heartbeatSeconds = 0.02;
   const framework = frameworkOf(master.address);
@@ -98,7 +98,7 @@ test("a silent stream is given up after three heartbeat intervals", async () => 
   expect(broken[0]).toBe("no heartbeat");
 });
 
-test("bytes that are no event break the stream, not the framework", async () => {
+test("resubscribes after an invalid event", async () => {
   const { master } = await subscribed();
   master.sayText('{"type": 7}');
   await master.until(() => master.subscribedAs.length === 2);
@@ -106,7 +106,7 @@ test("bytes that are no event break the stream, not the framework", async () => 
   await master.until(() => master.subscribedAs.length === 3);
 });
 
-test("a refused subscription rejects the start and is not tried again", async () => {
+test("rejects start() and does not retry when the subscription is rejected", async () => {
   const master = await newMaster();
   master.refuseWith = { status: 403, text: "not you" };
   const framework = frameworkOf(master.address);
@@ -124,7 +124,7 @@ test("an ERROR event ends the framework", async () => {
   expect(master.subscribedAs).toHaveLength(1);
 });
 
-test("an update is acknowledged after its handlers are done, and not if one fails", async () => {
+test("acknowledges an update after its handlers finish, and not if one throws", async () => {
   const { master, framework } = await subscribed();
   const order: string[] = [];
   let fails = true;
@@ -148,7 +148,7 @@ test("an update is acknowledged after its handlers are done, and not if one fail
   expect(master.ofType("ACKNOWLEDGE")[0]?.acknowledge).toMatchObject({ task_id: { value: "t" } });
 });
 
-test("offers that nobody handles are declined", async () => {
+test("declines offers if there is no handler", async () => {
   const { master } = await subscribed();
   master.sayText(
     JSON.stringify({
@@ -169,7 +169,7 @@ test("offers that nobody handles are declined", async () => {
   expect(master.ofType("DECLINE")[0]?.decline?.offer_ids).toEqual([{ value: "o" }]);
 });
 
-test("answers to calls: refusals leave the stream, what is uncertain begins a new one", async () => {
+test("keeps the stream after a rejected call, and resubscribes after a call with an unknown outcome", async () => {
   const { master, framework } = await subscribed();
   master.answer = () => ({ status: 400, text: "bad" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "refused", message: "bad" });
@@ -191,7 +191,7 @@ test("answers to calls: refusals leave the stream, what is uncertain begins a ne
   }
 });
 
-test("a grace period is a number or a bigint, whoever wrote it", async () => {
+test("accepts a grace period as a number or a bigint", async () => {
   const { master, framework } = await subscribed();
   const offer: Offer = {
     id: { value: "o" },
@@ -216,7 +216,7 @@ test("a grace period is a number or a bigint, whoever wrote it", async () => {
   ]);
 });
 
-test("errors of the SDK in another package are known here, and those of classes of its own apart", async () => {
+test("instanceof recognizes errors from another copy of the SDK, and distinguishes subclasses", async () => {
   const again = "../../../src/frameworks/sdk/errors.ts?again";
   const other = (await import(again)) as { readonly FrameworkError: typeof FrameworkError };
   class Own extends FrameworkError {}
@@ -227,7 +227,7 @@ test("errors of the SDK in another package are known here, and those of classes 
   expect(new Own("refused", "no")).toBeInstanceOf(Own);
 });
 
-test("a call of a stream that the master has replaced has had no effect", async () => {
+test("reports a call on a replaced stream as having no effect", async () => {
   const { master, framework } = await subscribed();
   master.answer = () => ({
     status: 400,
@@ -236,7 +236,7 @@ test("a call of a stream that the master has replaced has had no effect", async 
   await expect(framework.revive()).rejects.toMatchObject({ code: "not-connected" });
 });
 
-test("a call that waited for its turn until the stream broke was certainly not sent", async () => {
+test("does not send a call that was still queued when the stream broke", async () => {
   const { master, framework } = await subscribed();
   master.answer = () => "cut";
   const calls = Array.from({ length: CALLS_AT_ONCE_MAX + 1 }, () => framework.reconcile());
@@ -267,7 +267,7 @@ test.each([
   },
 );
 
-test("stop while no master answers rejects the start, and nothing is asked any more", async () => {
+test("stop() while no master responds rejects start() and ends the retries", async () => {
   const master = await newMaster();
   master.refuseWith = { status: 503, text: "No leader elected" };
   const framework = frameworkOf(master.address);
@@ -280,7 +280,7 @@ test("stop while no master answers rejects the start, and nothing is asked any m
   await expect(framework.revive()).rejects.toBeInstanceOf(FrameworkError);
 });
 
-test("teardown is called before the stream is closed", async () => {
+test("sends TEARDOWN before closing the stream", async () => {
   const { master, framework } = await subscribed();
   await framework.stop({ teardown: true });
   expect(master.ofType("TEARDOWN")).toHaveLength(1);
@@ -290,7 +290,7 @@ async function waitFor(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
-test("an error that no handler takes is an uncaught exception, as in all of Node", async () => {
+test("throws an uncaught exception for an error without a handler", async () => {
   const program = `
     import { Framework } from ${JSON.stringify(join(import.meta.dirname, "../../../src/frameworks/sdk/index.ts"))};
     const framework = new Framework({ masters: process.argv[1], name: "throws" });
@@ -309,7 +309,7 @@ test("an error that no handler takes is an uncaught exception, as in all of Node
   expect(errors).toContain("Error: as authors do");
 });
 
-test("masters are one address or several, and none or nonsense is refused at once", () => {
+test("accepts one or several master addresses, and rejects an empty or invalid list", () => {
   const of = (masters: string | string[]) => () => new Framework({ masters, name: "f" });
   expect(of("localhost")).not.toThrow();
   expect(of(" 10.0.0.1:5050, 10.0.0.2 ,")).not.toThrow();
@@ -318,7 +318,7 @@ test("masters are one address or several, and none or nonsense is refused at onc
   expect(of(["10.0.0.1:port"])).toThrow("10.0.0.1:port");
 });
 
-test("attempts that fail are told with the reason", async () => {
+test("reports failed attempts with their reason", async () => {
   const closed = await new ScriptedMaster().start();
   const address = closed.address;
   await closed.close();
@@ -332,7 +332,7 @@ test("attempts that fail are told with the reason", async () => {
   expect(await started).toBe("stopped");
 });
 
-test("the id is kept in a file until a teardown", async () => {
+test("persists the framework id in a file until a teardown", async () => {
   const master = await new ScriptedMaster().start();
   const idFile = join(await mkdtemp(join(tmpdir(), "tepui-id-")), "id");
   const options = { masters: master.address, name: "f", idFile };
@@ -347,7 +347,7 @@ test("the id is kept in a file until a teardown", async () => {
   await master.close();
 });
 
-test("a teardown that is lost with its leader is said to the next", async () => {
+test("repeats a teardown that was lost in a master failover", async () => {
   const { master, framework } = await subscribed();
   let calls = 0;
   master.answer = ({ type }) => (type === "TEARDOWN" && ++calls === 1 ? "cut" : { status: 202 });
@@ -356,7 +356,7 @@ test("a teardown that is lost with its leader is said to the next", async () => 
   expect(master.subscribedAs).toHaveLength(2);
 });
 
-test("that a framework has been removed is no error to the one that has asked for it", async () => {
+test("does not report the framework's removal as an error during its own teardown", async () => {
   const { master, framework } = await subscribed();
   const errors: Error[] = [];
   framework.on("error", (error) => void errors.push(error));

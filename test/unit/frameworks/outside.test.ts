@@ -1,4 +1,4 @@
-// The same scheduler under a clock and a network that are given to it: nothing of it waits for real time or opens a socket.
+// The SDK on an injected clock and transport, without real time or sockets.
 import { expect, test } from "vitest";
 import type { SchedulerCall, SchedulerEvent } from "../../../src/contract/types.ts";
 import {
@@ -12,7 +12,7 @@ import {
 } from "../../../src/frameworks/sdk/index.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 
-/** A master in memory: silent at its first subscription, after which it offers one agent. */
+/** An in-memory master that sends nothing on the first subscription, and offers one agent on the next. */
 class MasterInMemory implements Transport {
   readonly calls: SchedulerCall[] = [];
   #reader: BodyReader | undefined;
@@ -73,7 +73,7 @@ class MasterInMemory implements Transport {
   }
 }
 
-test("a scheduler waits by the clock and speaks by the connection that it is given", async () => {
+test("a scheduler uses the injected clock and transport", async () => {
   const clock = new VirtualClock();
   const master = new MasterInMemory();
   const outside = { clock, random: { uint32: () => 0 }, connect: () => master };
@@ -87,12 +87,12 @@ test("a scheduler waits by the clock and speaks by the connection that it is giv
   });
   await clock.advance(400_000);
   expect((await outcomes)[0]?.status.state).toBe("TASK_FINISHED");
-  // Three heartbeats were missed, and the next attempt waited for half of the shortest time.
+  // Three missed heartbeats, plus half of the minimum backoff.
   expect(finishedAt).toBe(300_025);
   await framework.stop();
 });
 
-test("a store asks again where a master falls silent in the middle of its answer", async () => {
+test("a store retries when the master stalls in the middle of a response", async () => {
   const clock = new VirtualClock();
   let asked = 0;
   const answer = (text: string, isWhole: boolean): TransportAnswer => {

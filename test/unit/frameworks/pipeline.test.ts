@@ -1,4 +1,4 @@
-// Calls that share a connection: each gets its own answer, and what a connection loses goes another way.
+// HTTP pipelining: each call gets its own response, and calls on a broken connection are resent.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test } from "vitest";
@@ -7,7 +7,7 @@ import type { Transport, TransportAnswer } from "../../../src/frameworks/sdk/ind
 
 let server: Server;
 let transport: Transport;
-/** Of each call: its connection. */
+/** The client port of each call, which identifies its connection. */
 const ports: (number | undefined)[] = [];
 
 afterEach(async () => {
@@ -49,7 +49,7 @@ function textOf(answer: TransportAnswer): string {
 
 const bodies = Array.from({ length: 300 }, (_, i) => `é${i}`);
 
-test("hundreds of calls go by one connection, each with its own answer", async () => {
+test("sends hundreds of calls on one connection and matches their responses", async () => {
   await serve((body) => ({ status: body === "é7" ? 400 : 202, text: `${body}!` }));
   const answers = await Promise.all(bodies.map(call));
   expect(answers.map(textOf)).toEqual(bodies.map((body) => `${body}!`));
@@ -57,10 +57,10 @@ test("hundreds of calls go by one connection, each with its own answer", async (
   expect(new Set(ports).size).toBe(1);
 });
 
-test("what was on a connection that broke is sent again", async () => {
+test("resends the calls of a broken connection", async () => {
   let cuts = 0;
   await serve((body) => ({ status: 202, text: "", isCut: body === "é100" && cuts++ === 0 }));
-  // An answer that nobody reads keeps its connection from the next call.
+  // An unread response would block its connection for the next call.
   const said = (answer: TransportAnswer) => `${answer.status}${textOf(answer)}`;
   expect(await Promise.all(bodies.map((body) => call(body).then(said)))).toEqual(bodies.map(() => "202"));
   expect(new Set(ports).size).toBeGreaterThan(1);

@@ -1,4 +1,4 @@
-// Which tasks go where.
+// Assignment of tasks to offers.
 import { expect, test } from "vitest";
 import type { Offer } from "../../../src/frameworks/sdk/index.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../../../src/frameworks/sdk/limits.ts";
@@ -21,7 +21,7 @@ const task = (id: string, cpus: number) => ({ request: { id, cpus, mem: 1, comma
 const idsOf = (placements: ReturnType<typeof place>) =>
   placements.map(({ tasks }) => tasks.map(({ request }) => request.id));
 
-test("tasks are dealt out in turn, each offer taking the first that fits", () => {
+test("places tasks round-robin, each offer taking the first task that fits", () => {
   const waiting = [task("a", 1), task("big", 3), task("b", 1), task("huge", 9), task("c", 1)];
   expect(idsOf(place(waiting, [offer("x", 2), offer("y", 4)]))).toEqual([
     ["a", "b"],
@@ -30,7 +30,7 @@ test("tasks are dealt out in turn, each offer taking the first that fits", () =>
   expect(waiting.map(({ request }) => request.id)).toEqual(["huge"]);
 });
 
-test("one call launches only so many; the rest of the offer is for the others", () => {
+test("limits the tasks per call, and leaves the rest of the offer for the remaining tasks", () => {
   const waiting = Array.from({ length: TASKS_PER_ACCEPT_MAX + 5 }, (_, i) => task(`t${i}`, 0.001));
   const [first] = place(waiting, [offer("x", 100)]);
   expect(first).toMatchObject({ isCut: true });

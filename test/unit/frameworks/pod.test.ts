@@ -1,4 +1,4 @@
-// The SDK's pods are what masters take.
+// The SDK's task groups pass the master's validation.
 import { expect, test } from "vitest";
 import { groupOf } from "../../../src/api/convert/groups.ts";
 import type { Offer } from "../../../src/contract/types.ts";
@@ -12,7 +12,7 @@ const offer: Offer = {
   allocation_info: { role: "dev" },
 };
 
-test("a pod of two tasks has an executor of its own, which is as it must be", () => {
+test("a pod of two tasks has a valid default executor", () => {
   const tasks = ["web", "log"].map((id) => taskInfo(id, { id, cpus: 0.1, mem: 32, command: "true" }, offer));
   const pods = [launchGroup(tasks), launchGroup(tasks), launchGroup(tasks, { id: "mine", mem: 64 })];
   const context = { operationId: null, role: null, framework: undefined, encoded: null };

@@ -1,4 +1,4 @@
-// Ports that tasks publish, out of what is offered.
+// Assignment of offered ports to published ports.
 import { expect, test } from "vitest";
 import type { Offer } from "../../../src/contract/types.ts";
 import { place } from "../../../src/frameworks/sdk/placement.ts";
@@ -24,7 +24,7 @@ const request = (id: string, more: Partial<TaskRequest>): TaskRequest => ({
   ...more,
 });
 
-test("a port that is named is taken if it is offered; for others any that is left", () => {
+test("uses a requested host port if it is offered, and any free port otherwise", () => {
   const ports = new OfferedPorts(offer);
   expect(ports.take([{ container: 80 }, { container: 81, host: 31_000 }])).toEqual([31_001, 31_000]);
   expect(ports.take([{ container: 80, host: 31_000 }])).toBeNull();
@@ -34,7 +34,7 @@ test("a port that is named is taken if it is offered; for others any that is lef
   expect(ports.has([{ container: 80 }])).toBe(false);
 });
 
-test("an offer gets as many tasks as it has ports, each with ports of its own", () => {
+test("places only as many tasks as the offer has ports, and gives each its own", () => {
   const waiting = ["a", "b", "c", "d"].map((id) => ({
     request: request(id, { ports: [{ container: 80 }] }),
   }));
@@ -48,7 +48,7 @@ test("an offer gets as many tasks as it has ports, each with ports of its own", 
   expect(published).toEqual([31_000, 31_001, 31_002]);
 });
 
-test("the network is a bridge for who publishes ports, else the agent's, unless another is named", () => {
+test("defaults to the bridge network with published ports, and to the host network without", () => {
   const networks = (more: Partial<TaskRequest>) =>
     taskInfo("t", request("t", more), offer).container?.network_infos;
   expect(networks({})).toBeUndefined();

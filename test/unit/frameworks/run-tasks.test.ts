@@ -1,4 +1,4 @@
-// Lists of tasks on a scripted cluster: every task has one outcome, whatever is lost on the way.
+// `runTasks` against a scripted master: every task has exactly one outcome, even if calls and updates are lost.
 import { afterEach, expect, test } from "vitest";
 import type { SchedulerCall } from "../../../src/contract/types.ts";
 import { Framework, runTasks, type TaskRequest } from "../../../src/frameworks/sdk/index.ts";
@@ -64,7 +64,7 @@ function reconciled(): (string | undefined)[] {
     .flatMap((call) => (call.reconcile?.tasks ?? []).map(({ task_id }) => task_id.value));
 }
 
-test("tasks go where they fit, a small one before a large one that does not", async () => {
+test("launches a small task ahead of a large one that does not fit", async () => {
   await begin();
   const outcome = runTasks(framework, [task("large", 8), task("small", 1)]);
   offer(2);
@@ -79,7 +79,7 @@ test("tasks go where they fit, a small one before a large one that does not", as
   ]);
 });
 
-test("a task that fails is tried again under a new id, as often as is allowed", async () => {
+test("retries a failed task under a new id, up to the attempt limit", async () => {
   await begin();
   const outcome = runTasks(framework, [task("t")], { attemptsMax: 2 });
   offer(1);
@@ -92,7 +92,7 @@ test("a task that fails is tried again under a new id, as often as is allowed", 
   expect(await outcome).toMatchObject([{ taskId: "t.2", attempts: 2, status: { state: "TASK_FAILED" } }]);
 });
 
-test("a launch whose answer was lost is asked about by a new subscription, not repeated", async () => {
+test("reconciles a launch whose response was lost instead of repeating it", async () => {
   await begin();
   const outcome = runTasks(framework, [task("t")]);
   master.answer = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
@@ -106,7 +106,7 @@ test("a launch whose answer was lost is asked about by a new subscription, not r
   expect(accepts()).toEqual([["t"]]);
 });
 
-test("a launch that never arrived is made again under a new id", async () => {
+test("repeats a lost launch under a new id", async () => {
   await begin();
   const outcome = runTasks(framework, [task("t")]);
   master.answer = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
@@ -121,7 +121,7 @@ test("a launch that never arrived is made again under a new id", async () => {
   expect(await outcome).toMatchObject([{ taskId: "t.2", attempts: 1 }]);
 });
 
-test("after a broken stream every task under way is asked about until there is an answer", async () => {
+test("reconciles every active task after a broken stream until an update arrives", async () => {
   await begin();
   const outcome = runTasks(framework, [task("a"), task("b")]);
   offer(2);
@@ -136,7 +136,7 @@ test("after a broken stream every task under way is asked about until there is a
   expect(await outcome).toHaveLength(2);
 });
 
-test("a REVIVE that was lost is said again with the next subscription", async () => {
+test("repeats a lost REVIVE after the next subscription", async () => {
   await begin();
   master.answer = ({ type }) => (type === "REVIVE" ? "cut" : { status: 202 });
   const outcome = runTasks(framework, [task("t")]);
@@ -150,7 +150,7 @@ test("a REVIVE that was lost is said again with the next subscription", async ()
   expect(await outcome).toHaveLength(1);
 });
 
-test("a second word about a task that is over changes nothing", async () => {
+test("ignores a second terminal update of a task", async () => {
   await begin();
   let updates = 0;
   const outcome = runTasks(framework, [task("a"), task("b")], { onUpdate: () => void updates++ });
@@ -161,7 +161,7 @@ test("a second word about a task that is over changes nothing", async () => {
   expect(updates).toBe(2);
 });
 
-test("launches that are refused again and again fail the run", async () => {
+test("fails the run after repeated rejected launches", async () => {
   await begin();
   master.answer = ({ type }) => (type === "ACCEPT" ? { status: 400, text: "bad task" } : { status: 202 });
   const outcome = expect(runTasks(framework, [task("t")])).rejects.toMatchObject({ message: "bad task" });
@@ -184,20 +184,20 @@ test("a callback that throws fails the run instead of losing its tasks", async (
   await outcome;
 });
 
-test("the end of the framework ends the run", async () => {
+test("fails the run when the framework ends", async () => {
   await begin();
   const stopped = expect(runTasks(framework, [task("t")])).rejects.toMatchObject({ code: "stopped" });
   await framework.stop();
   await stopped;
 });
 
-test("no tasks are done at once; two of one id are an error", async () => {
+test("resolves at once without tasks, and rejects duplicate ids", async () => {
   await begin();
   expect(await runTasks(framework, [])).toEqual([]);
   await expect(runTasks(framework, [task("t"), task("t")])).rejects.toThrow("same id");
 });
 
-test("many launches that are lost with a leader are no attempts, and one REVIVE asks for all", async () => {
+test("does not count launches lost in a failover as attempts, and sends one REVIVE for all", async () => {
   await begin();
   const ids = Array.from({ length: 30 }, (_, i) => `t${i}`);
   const outcome = runTasks(
@@ -219,7 +219,7 @@ test("many launches that are lost with a leader are no attempts, and one REVIVE 
   );
 });
 
-test("what nothing fits into is refused for long, and the reason is told", async () => {
+test("declines offers that fit no task with a long filter, and reports the reason", async () => {
   await begin();
   const told = new Promise<string>((resolve) => {
     void runTasks(framework, [task("big", 64)], {

@@ -1,19 +1,19 @@
-// A master over real sockets that says what the test tells it to say, and keeps the calls that it was sent.
+// A fake master on a real socket. It sends the events that a test scripts and records the calls that it receives.
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { SchedulerCall, SchedulerEvent } from "../../../src/contract/types.ts";
 
-/** What is answered to a call that is no SUBSCRIBE: a status, or a cut connection. */
+/** The response to a call other than SUBSCRIBE: a status, a closed connection, or no response. */
 export type Answer = { readonly status: number; readonly text?: string } | "cut" | "silence";
 
 export class ScriptedMaster {
   readonly calls: SchedulerCall[] = [];
-  /** Of SUBSCRIBEs that were answered with a stream: the id that each came with. */
+  /** The framework id of each accepted SUBSCRIBE. */
   readonly subscribedAs: (string | undefined)[] = [];
-  /** How the next SUBSCRIBE is answered instead of with a stream. */
+  /** If set, SUBSCRIBE is redirected or rejected. */
   redirectTo: string | null = null;
   refuseWith: { readonly status: number; readonly text: string } | null = null;
-  /** Told in SUBSCRIBED. Seconds. */
+  /** Sent in SUBSCRIBED. Seconds. */
   heartbeatSeconds = 15;
   answer: (call: SchedulerCall) => Answer = () => ({ status: 202 });
   private readonly server: Server;
@@ -39,7 +39,7 @@ export class ScriptedMaster {
     await closed;
   }
 
-  /** To the newest stream. */
+  /** Sends an event on the newest stream. */
   say(event: SchedulerEvent): void {
     this.sayText(JSON.stringify(event));
   }
@@ -56,7 +56,7 @@ export class ScriptedMaster {
     return this.calls.filter((call) => call.type === type);
   }
 
-  /** Resolves when the condition holds; it is looked at after every request. */
+  /** Resolves when the condition holds. It is checked after every request. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await new Promise<void>((resolve) => void this.waiters.push(resolve));
   }

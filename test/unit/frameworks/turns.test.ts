@@ -2,7 +2,7 @@ import { setImmediate as tick } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { Turns } from "../../../src/frameworks/sdk/turns.ts";
 
-test("so many run at once, the others in the order of asking, and a failure frees its place", async () => {
+test("limits concurrency, serves waiters in order, and releases the permit after a failure", async () => {
   const turns = new Turns(2);
   const begun: number[] = [];
   const ends: (() => void)[] = [];

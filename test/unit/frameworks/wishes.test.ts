@@ -1,4 +1,4 @@
-// What the SDK says of the offers that its user wants: in SUBSCRIBE, in UPDATE_FRAMEWORK, and again after a broken stream.
+// Offer preferences in SUBSCRIBE, in UPDATE_FRAMEWORK and after a resubscription.
 import { afterEach, expect, test } from "vitest";
 import { Framework, type FrameworkOptions, hasEnded, isOver } from "../../../src/frameworks/sdk/index.ts";
 import { call, type Json } from "../api/support/client.ts";
@@ -23,7 +23,7 @@ async function started(options: Partial<FrameworkOptions>) {
   return { master, framework };
 }
 
-/** Breaks the stream, and gives what the framework then subscribes with. */
+/** Breaks the stream and returns the next SUBSCRIBE. */
 async function again(master: ScriptedMaster) {
   const before = master.ofType("SUBSCRIBE").length;
   master.cutStream();
@@ -31,7 +31,7 @@ async function again(master: ScriptedMaster) {
   return master.ofType("SUBSCRIBE").at(-1)?.subscribe;
 }
 
-test("a framework without wishes says nothing of them", async () => {
+test("omits the fields if the framework has no preferences", async () => {
   const { master } = await started({});
   const subscribe = master.ofType("SUBSCRIBE")[0]?.subscribe;
   expect(Object.keys(subscribe ?? {})).not.toContain("offer_constraints");
@@ -40,7 +40,7 @@ test("a framework without wishes says nothing of them", async () => {
   expect(subscribe?.framework_info.capabilities).not.toContainEqual({ type: "REGION_AWARE" });
 });
 
-test("wishes are said in Mesos' messages", async () => {
+test("converts preferences to Mesos messages", async () => {
   const { master } = await started({
     roles: ["web", "batch"],
     suppressedRoles: ["batch"],
@@ -92,7 +92,7 @@ test("wishes are said in Mesos' messages", async () => {
   ]);
 });
 
-test("roles that are suppressed stay so when the stream breaks, and those that are revived do not", async () => {
+test("keeps suppressed roles suppressed, and revived roles revived, after a resubscription", async () => {
   const { master, framework } = await started({ roles: ["a", "b", "c"] });
   await framework.suppress(["a", "b"]);
   await framework.revive(["b"]);
@@ -101,7 +101,7 @@ test("roles that are suppressed stay so when the stream breaks, and those that a
   expect((await again(master))?.suppressed_roles).toEqual(["a"]);
 });
 
-test("other wishes hold from then on, and what is refused changes nothing", async () => {
+test("keeps updated preferences, and ignores a rejected update", async () => {
   const { master, framework } = await started({ roles: ["a"], minimumOffers: { a: [{ cpus: 1 }] } });
   await framework.updatePreferences({ offerConstraints: { a: [[{ attribute: "rack", exists: true }]] } });
   const update = master.ofType("UPDATE_FRAMEWORK")[0]?.update_framework;
@@ -115,7 +115,7 @@ test("other wishes hold from then on, and what is refused changes nothing", asyn
   expect(subscribe?.offer_constraints?.role_constraints?.a?.groups).toHaveLength(1);
 });
 
-test("a real master takes them, and offers by them", async () => {
+test("a real master accepts the preferences and filters offers by them", async () => {
   const { port, master } = await startApi();
   for (const hostname of ["h1", "h2"]) {
     const agent = new FakeAgent(port);
@@ -158,7 +158,7 @@ test("a real master takes them, and offers by them", async () => {
   await framework.stop();
 });
 
-test("the names that helpers had before go on working", async () => {
+test("the deprecated updateWishes and isOver still work", async () => {
   const { master, framework } = await started({});
   await framework.updateWishes({ roles: ["b"] });
   expect(master.ofType("UPDATE_FRAMEWORK")).toHaveLength(1);

@@ -1,4 +1,4 @@
-// What the core keeps, as texts under keys of the cluster's store, and back.
+// Encodes the core's entries as store values, and decodes them again.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { Kept } from "../core/kept.ts";
@@ -6,7 +6,7 @@ import type { PathId } from "../definitions/types.ts";
 import type { Deployment, RunSpec } from "../model.ts";
 import { PLAIN_CHARACTERS_MAX } from "./limits.ts";
 
-/** By version; null: there is none. The definitions stand under keys of their own. */
+/** The version of each app or pod, or null if it does not exist. The definitions are stored under their own keys. */
 type Versions = Readonly<Record<PathId, string | null>>;
 
 type KeptDeployment = Omit<Deployment, "before" | "after"> & {
@@ -14,10 +14,10 @@ type KeptDeployment = Omit<Deployment, "before" | "after"> & {
   readonly after: Versions;
 };
 
-/** Those whose keys are their kind and their id, and whose value is what the key holds. */
+/** Kinds whose key is `<kind>/<id>` and whose value needs no conversion. */
 const PLAIN: ReadonlySet<string> = new Set(["group", "wanted", "instance", "delay", "failure"]);
 
-/** Undefined: the key goes. */
+/** Returns undefined if the key is to be deleted. */
 export function textOf(entry: Kept): string | undefined {
   if (entry.value === undefined) return undefined;
   const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
@@ -27,7 +27,7 @@ export function textOf(entry: Kept): string | undefined {
   return shorter.length < text.length ? shorter : text;
 }
 
-/** A deployment of ten thousand apps would be more than the store takes as one value, and says the same again and again. */
+/** A compressed value. A deployment of ten thousand apps exceeds the store's value limit, but compresses well. */
 interface Packed {
   readonly deflated: string;
 }
@@ -40,7 +40,10 @@ function versionsOf(specs: Deployment["before"]): Versions {
   return Object.fromEntries([...specs].map(([id, spec]) => [id, spec?.definition.version ?? null]));
 }
 
-/** @param entries all of the store; keys that are not the core's are passed over @throws Error that names what cannot be read */
+/**
+ * @param entries the whole store; keys that are not the core's are skipped
+ * @throws Error that names the key of an invalid value
+ */
 export function readEntries(entries: readonly StoreEntry[]): readonly Kept[] {
   const specs = new Map<string, RunSpec>();
   for (const { key, value } of entries) if (key.startsWith("spec/")) specs.set(key, read(key, value));
@@ -50,7 +53,7 @@ export function readEntries(entries: readonly StoreEntry[]): readonly Kept[] {
     if (kind === "framework") return { kind, value: read<string>(key, value) };
     if (kind === "spec") return specEntry(id, specs.get(key));
     if (kind === "deployment") return { kind, id, value: withSpecs(read(key, value), specs) };
-    // The key says what the value is: this program has written both.
+    // The cast is safe because this module wrote the value under this kind of key.
     return PLAIN.has(kind) ? ({ kind, id, value: read(key, value) } as Kept) : [];
   });
 }
@@ -65,7 +68,7 @@ function withSpecs(deployment: KeptDeployment, specs: ReadonlyMap<string, RunSpe
   return { ...deployment, before: specsOf(before, specs), after: specsOf(after, specs) };
 }
 
-/** What a version was that is gone cannot be led back to: it is left out, and not taken for what shall not run. */
+/** Omits versions whose definition has been deleted. Mapping them to undefined would make a rollback delete the app. */
 function specsOf(versions: Versions, specs: ReadonlyMap<string, RunSpec>): Deployment["before"] {
   const found = new Map<PathId, RunSpec | undefined>();
   for (const [id, version] of Object.entries(versions)) {
@@ -81,6 +84,6 @@ function read<Value>(key: string, text: string): Value {
     if (typeof value !== "object" || value === null || !("deflated" in value)) return value as Value;
     return JSON.parse(inflateRawSync(Buffer.from(value.deflated, "base64")).toString("utf8")) as Value;
   } catch {
-    throw new Error(`the store's key "${key}" holds no JSON any more`);
+    throw new Error(`the value of store key "${key}" is not valid JSON`);
   }
 }

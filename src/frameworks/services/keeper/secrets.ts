@@ -1,5 +1,5 @@
-// The secrets that apps, pods and jobs name, by their sources: keys of the services' store. Tasks refer to them, and the masters
-// resolve the references at launch. While a master of an older release remains, tasks carry the values instead.
+// A cache of the secrets in the services' store, for apps, pods and jobs. Tasks carry references, which the masters
+// resolve at launch. While any master runs an older release, tasks carry the values instead.
 import type { Clock, Tracer } from "../../../kernel/ports.ts";
 import type { KeyStore, StoreEntry, StoreNews } from "../../sdk/index.ts";
 import { type FindSecret, SECRET_PREFIX as PREFIX, referenceTo, secretNameOf } from "../placement/secrets.ts";
@@ -15,7 +15,7 @@ export interface SecretsOptions {
 }
 
 export class Secrets {
-  /** Resolves when they have been read for the first time, or need not be any more. */
+  /** Resolves after the first listing, or on `stop`. */
   readonly known: Promise<void>;
   readonly #options: SecretsOptions;
   readonly #entries = new Map<string, StoreEntry>();
@@ -43,7 +43,7 @@ export class Secrets {
     this.#onKnown();
   }
 
-  /** Asks before the first launch, so that no value travels without need. */
+  /** Queries the masters before the first launch, so that no secret value is sent unnecessarily. */
   async #start(): Promise<void> {
     await this.#askMasters();
     void this.#follow();
@@ -65,7 +65,7 @@ export class Secrets {
       try {
         for await (const news of store.watch(PREFIX, undefined, signal)) this.#take(news);
       } catch (error) {
-        tracer.warn("secrets cannot be read", {
+        tracer.warn("cannot read the secrets", {
           error: error instanceof Error ? error.message : String(error),
         });
       }
