@@ -1,4 +1,4 @@
-// npm start: runs a few items on the cluster at TEPUI_MASTERS, or on this machine's.
+// npm start: runs a few items on the cluster at TEPUI_MASTERS, or on the local cluster.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Queue } from "./queue.js";
 

@@ -1,4 +1,4 @@
-// Each item has run once in the end, whatever fails meanwhile. The same seed gives the same run.
+// Every item succeeds exactly once despite injected faults. A seed always produces the same run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "tepui/simulation";

@@ -75,7 +75,8 @@ async function hitsOf(outcome: TaskOutcome): Promise<number> {
   if (outcome.sandbox === undefined) throw new Error(`the agent of task ${outcome.taskId} has no address`);
   const output = (await readSandboxFile(outcome.sandbox, "stdout")).toString("utf8");
   const match = /^hits (\d+)$/m.exec(output);
-  if (match === null) throw new Error(`task ${outcome.taskId} printed no result; its output was: ${output.slice(0, 200)}`);
+  if (match === null)
+    throw new Error(`task ${outcome.taskId} printed no result; its output was: ${output.slice(0, 200)}`);
   return Number(match[1]);
 }
 

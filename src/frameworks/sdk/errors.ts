@@ -1,5 +1,6 @@
 // The SDK's error class and its codes.
 
+/** The category of a `FrameworkError`. It tells whether the call may have taken effect. */
 export type FrameworkErrorCode =
   /** The scheduler is not subscribed, and the SDK is resubscribing. The call had no effect. */
   | "not-connected"
@@ -25,7 +26,9 @@ const REASONS: readonly (readonly [message: string, reason: FrameworkErrorReason
   ["Framework failed over", "failed-over"],
 ];
 
+/** An error in the communication with the masters. Test `code` and `reason`, never `message`. */
 export class FrameworkError extends Error {
+  /** The error's category. */
   readonly code: FrameworkErrorCode;
   /** Refines `code` where the cause is known. Test this instead of `message`. */
   readonly reason: FrameworkErrorReason | undefined;

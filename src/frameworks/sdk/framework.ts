@@ -28,9 +28,11 @@ import { Subscription, type SubscriptionTerms } from "./subscription.ts";
 import { killAfter } from "./task-request.ts";
 import { type OfferWishes, offerConstraintsOf, offerFiltersOf } from "./wishes.ts";
 
+/** Options of a `Framework`. */
 export interface FrameworkOptions extends OfferWishes, Identity {
   /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
   readonly masters: string | readonly string[];
+  /** The framework's name, as shown in the web UI and the CLI. */
   readonly name: string;
   /** The default Unix user of the framework's tasks. Default: `root`. */
   readonly user?: string;
@@ -46,16 +48,21 @@ export interface FrameworkOptions extends OfferWishes, Identity {
   readonly failoverTimeoutSeconds?: number;
   /** Additional FrameworkInfo fields. They override the fields derived from other options. */
   readonly info?: Partial<FrameworkInfo>;
+  /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
+  readonly platform?: Partial<Outside>;
   /** @deprecated Use `platform`. */
   readonly outside?: Partial<Outside>;
 }
 
+/** The events of a `Framework` and their payloads. */
 export interface FrameworkEvents {
+  /** The scheduler has subscribed. Emitted again after every reconnection; reconcile tasks then. */
   subscribed: SchedulerEventSubscribed;
   /** An attempt to subscribe failed. The SDK retries automatically. */
   attempt: { readonly master: string; readonly reason: string };
   /** The event stream broke, and the SDK is resubscribing. All outstanding offers are invalid. */
   disconnected: { readonly reason: string };
+  /** Resource offers. Accept or decline each one. Without a handler, the SDK declines them. */
   offers: readonly Offer[];
   /** An offer was rescinded. The payload is its id. */
   rescind: string;
@@ -66,7 +73,9 @@ export interface FrameworkEvents {
   inverseOffers: readonly InverseOffer[];
   /** A task status update. The SDK acknowledges it after all handlers have resolved. */
   update: TaskStatus;
+  /** A message from an executor. Delivery is not guaranteed. */
   message: SchedulerEventMessage;
+  /** An agent was removed or an executor terminated. */
   failure: SchedulerEventFailure;
   /** The master rejected or ended the subscription permanently. The same error is then emitted as `error`. */
   fatal: FrameworkError;
@@ -103,7 +112,7 @@ export class Framework {
   constructor(options: FrameworkOptions) {
     this.options = options;
     this.frameworkId = options.frameworkId;
-    const outside = outsideOf(options.outside);
+    const outside = outsideOf({ ...options.outside, ...options.platform });
     this.clock = outside.clock;
     this.files = outside.files;
     this.held = new HeldOffers(this.clock);
@@ -137,6 +146,7 @@ export class Framework {
     return this.subscription.master();
   }
 
+  /** Registers an event handler, which may be asynchronous. */
   on<Name extends keyof FrameworkEvents>(name: Name, handler: Handler<FrameworkEvents[Name]>): this {
     const list = this.handlers.get(name) ?? [];
     list.push(handler as Handler<never>);
@@ -250,6 +260,10 @@ export class Framework {
     return this.call({ type: "ACCEPT", accept });
   }
 
+  /**
+   * Declines offers.
+   * @param refuseSeconds how long the resources are not offered again; default 5
+   */
   decline(offers: readonly Offer[], refuseSeconds?: number): Promise<void> {
     const decline = { offer_ids: offers.map(({ id }) => id), ...filters(refuseSeconds) };
     return this.call({ type: "DECLINE", decline });

@@ -1,6 +1,7 @@
 // Health check options of a task, and their conversion to a Mesos HealthCheck.
 import type { CommandInfo, HealthCheck } from "../../contract/types.ts";
 
+/** A task's health check: a probe and its timing. */
 export type TaskHealthCheck = HealthQuestion & {
   /** Seconds from the task's start to the first probe. Default: 15. */
   readonly delaySeconds?: number;
@@ -16,6 +17,7 @@ export type TaskHealthCheck = HealthQuestion & {
   readonly failures?: number;
 };
 
+/** How a health check tests the task. */
 export type HealthQuestion =
   /** Runs a shell command or an argument vector in the task's container. Exit code 0 is healthy. */
   | { readonly command: string | readonly string[] }

@@ -6,7 +6,13 @@ import { Agent } from "../../contract/node-http.ts";
 import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 import { FrameworkError } from "./errors.ts";
 import { CALLS_AT_ONCE_MAX, CONNECT_TIMEOUT_MS, STREAM_KEEPALIVE_MS } from "./limits.ts";
-import type { BodyReader, Transport, TransportAnswer, TransportRequest } from "./outside.ts";
+import {
+  type BodyReader,
+  requestTimeoutMs,
+  type Transport,
+  type TransportAnswer,
+  type TransportRequest,
+} from "./outside.ts";
 import { Pipeline } from "./pipeline.ts";
 
 export function openTransport(trust: Trust | null): Transport {
@@ -34,11 +40,12 @@ export function openTransport(trust: Trust | null): Transport {
 }
 
 function send(
-  { master, path, body, patienceMs, ...request }: TransportRequest,
+  request: TransportRequest,
   agent: Agent | false,
   trust: Trust | null,
 ): Promise<TransportAnswer> {
   return new Promise((resolve, reject) => {
+    const { master, path, body } = request;
     const address = readAddress(master, DEFAULT_PORTS.api);
     if (!address.ok) {
       reject(new FrameworkError("connection-lost", address.error));
@@ -53,7 +60,10 @@ function send(
     outgoing.once("socket", (socket) => {
       if (socket.connecting) limitConnect(socket);
       if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
-      timer = setTimeout(() => outgoing.destroy(new Error("the request timed out")), patienceMs);
+      timer = setTimeout(
+        () => outgoing.destroy(new Error("the request timed out")),
+        requestTimeoutMs(request),
+      );
     });
     outgoing.once("response", (response) => {
       clearTimeout(timer);

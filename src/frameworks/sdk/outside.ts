@@ -1,7 +1,12 @@
 // The SDK's interface to time, randomness, the network and files.
 import type { Trust } from "../../contract/cluster-request.ts";
 
+/**
+ * The clock, randomness, network and files that the SDK uses. A simulation supplies its own, so that a scheduler runs
+ * in it unchanged.
+ */
 export interface Outside {
+  /** The source of time and timers. */
   readonly clock: OutsideClock;
   /** The source of randomness. `uint32` returns a uniformly distributed integer in [0, 2^32). */
   readonly random: { uint32(): number };
@@ -14,6 +19,7 @@ export interface Outside {
   readonly files?: OutsideFiles;
 }
 
+/** The file operations that `FrameworkOptions.idFile` needs. */
 export interface OutsideFiles {
   /** Returns the file's contents, or undefined if it does not exist. */
   read(path: string): Promise<string | undefined>;
@@ -23,6 +29,7 @@ export interface OutsideFiles {
   remove(path: string): Promise<void>;
 }
 
+/** A source of time and timers. */
 export interface OutsideClock {
   /** Milliseconds since the Unix epoch. May jump when the system clock is set. */
   wallMs(): number;
@@ -32,6 +39,7 @@ export interface OutsideClock {
   after(delayMs: number, action: () => void): OutsideTimer;
 }
 
+/** A pending timer. */
 export interface OutsideTimer {
   /** Cancels the timer. Has no effect after the action has run. */
   cancel(): void;
@@ -48,24 +56,33 @@ export interface Transport {
   close(): void;
 }
 
+/** An HTTP request to a master. */
 export interface TransportRequest {
   /** `host:port` of the master. */
   readonly master: string;
+  /** The HTTP method. */
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   /** The path, including the query string. */
   readonly path: string;
+  /** The request headers. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The request body. */
   readonly body?: string;
   /** The response is a long-lived stream and needs a dedicated connection. */
   readonly isStream?: boolean;
   /** The request is idempotent, so it may be pipelined and resent. */
   readonly isRepeatable?: boolean;
+  /** The time allowed from sending the request to receiving the response headers, in milliseconds. The SDK always sets it. */
+  readonly timeoutMs?: number;
   /** @deprecated Use `timeoutMs`. The SDK sets both to the same value. */
   readonly patienceMs: number;
+  /** Aborts the request. */
   readonly signal?: AbortSignal;
 }
 
+/** An HTTP response whose body has not been read yet. */
 export interface TransportAnswer {
+  /** The HTTP status code. */
   readonly status: number;
   /**
    * Returns a response header.
@@ -78,11 +95,22 @@ export interface TransportAnswer {
   close(): void;
 }
 
+/** Receives a response body. */
 export interface BodyReader {
+  /** Called for each chunk of the body. */
   onBytes(bytes: Uint8Array): void;
   /**
    * Called once, at the end of the body.
    * @param error undefined if the body is complete
    */
   onEnd(error: Error | undefined): void;
+}
+
+/** Sets both names, because transports written for earlier releases read the deprecated one. */
+export function timeoutFields(ms: number): Pick<TransportRequest, "timeoutMs" | "patienceMs"> {
+  return { timeoutMs: ms, patienceMs: ms };
+}
+
+export function requestTimeoutMs(request: TransportRequest): number {
+  return request.timeoutMs ?? request.patienceMs;
 }

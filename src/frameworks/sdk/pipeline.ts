@@ -7,11 +7,11 @@ import type { Trust } from "../../contract/cluster-request.ts";
 import { DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 import { FrameworkError } from "./errors.ts";
 import { ANSWER_BYTES_MAX } from "./limits.ts";
-import type { TransportAnswer, TransportRequest } from "./outside.ts";
+import { requestTimeoutMs, type TransportAnswer, type TransportRequest } from "./outside.ts";
 
 interface Waiting {
   readonly sentAt: number;
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly resolve: (answer: TransportAnswer) => void;
   readonly reject: (error: Error) => void;
 }
@@ -45,9 +45,15 @@ export class Pipeline {
     return this.#master === master && !this.#socket.destroyed;
   }
 
-  send({ method, path, headers, body = "", patienceMs }: TransportRequest): Promise<TransportAnswer> {
+  send(request: TransportRequest): Promise<TransportAnswer> {
+    const { method, path, headers, body = "" } = request;
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ sentAt: performance.now(), patienceMs, resolve, reject });
+      this.#waiting.push({
+        sentAt: performance.now(),
+        timeoutMs: requestTimeoutMs(request),
+        resolve,
+        reject,
+      });
       this.#look ??= setTimeout(() => this.#lookAtOldest(), LOOK_MS);
       const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
       const head = `${method} ${path} HTTP/1.1\r\nHost: ${this.#master}\r\n${lines.join("")}`;
@@ -70,7 +76,7 @@ export class Pipeline {
     this.#look = undefined;
     const [oldest] = this.#waiting;
     if (oldest === undefined) return;
-    if (performance.now() - oldest.sentAt > oldest.patienceMs) this.#end("the request timed out");
+    if (performance.now() - oldest.sentAt > oldest.timeoutMs) this.#end("the request timed out");
     else this.#look = setTimeout(() => this.#lookAtOldest(), LOOK_MS);
   }
 

@@ -2,12 +2,15 @@
 import type { Given } from "../../contract/given.ts";
 import type { ExecutorInfo, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
 
+/** Options of a pod's executor. */
 export interface PodOptions {
   /** The executor id. Default: a random id. To add a group to a running pod, pass its id and identical options. */
   readonly id?: string;
   /** CPUs for the executor, in addition to those of the tasks. Default: 0.01. */
   readonly cpus?: number;
+  /** Memory for the executor, in MB. Default: 32. */
   readonly mem?: number;
+  /** Disk space for the executor, in MB. Default: 1. */
   readonly disk?: number;
   /** Additional ExecutorInfo fields, such as the `container` whose networks the tasks share. */
   readonly info?: Partial<ExecutorInfo>;

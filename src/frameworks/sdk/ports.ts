@@ -4,6 +4,7 @@ import type { NetworkInfo, Offer, Resource } from "../../contract/types.ts";
 
 /** A container port that is published on a port of the agent. */
 export interface PublishedPort {
+  /** The port inside the container. */
   readonly container: number;
   /** The port on the agent. Default: any offered port. */
   readonly host?: number;

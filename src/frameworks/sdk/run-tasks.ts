@@ -17,10 +17,13 @@ import { OfferedPorts } from "./ports.ts";
 import { type SandboxAddress, sandboxOf, type TaskRequest, taskInfo } from "./task-request.ts";
 import { WaitingWatch } from "./waiting-watch.ts";
 
+/** The result of one request of `runTasks`. */
 export interface TaskOutcome {
+  /** The request that this outcome belongs to. */
   readonly request: TaskRequest;
   /** The task id of the last attempt. */
   readonly taskId: string;
+  /** The terminal status of the last attempt. The task succeeded if its state is TASK_FINISHED. */
   readonly status: TaskStatus;
   /** The sandbox of the last attempt, for `readSandboxFile`. Undefined if the offer had no agent address. */
   readonly sandbox: SandboxAddress | undefined;
@@ -28,6 +31,7 @@ export interface TaskOutcome {
   readonly attempts: number;
 }
 
+/** Options of `runTasks`. */
 export interface RunTasksOptions {
   /** The maximum number of attempts for a task that fails or is lost. Default: 3. */
   readonly attemptsMax?: number;
@@ -36,7 +40,9 @@ export interface RunTasksOptions {
    * become free. Default: 300.
    */
   readonly refuseSeconds?: number;
+  /** Called before each launch, including retries. */
   readonly onLaunch?: (taskId: string, offer: Offer) => void;
+  /** Called for each status update of a launched task. An exception fails the run. */
   readonly onUpdate?: (taskId: string, status: TaskStatus) => void;
   /** Called when a task has fit no offer for ten seconds and no other task is running. Default: a process warning. */
   readonly onWaiting?: (request: TaskRequest, reason: string) => void;

@@ -11,7 +11,13 @@ import {
   REQUEST_TIMEOUT_MS,
   STORE_SILENCE_MS_MAX,
 } from "./limits.ts";
-import type { Outside, Transport, TransportAnswer, TransportRequest } from "./outside.ts";
+import {
+  type Outside,
+  type Transport,
+  type TransportAnswer,
+  type TransportRequest,
+  timeoutFields,
+} from "./outside.ts";
 import { wholeText } from "./store-body.ts";
 
 export interface StoreLinkOptions {
@@ -103,13 +109,12 @@ export class StoreLink {
     const { masters, headers, transport, outside } = this.#options;
     const master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
     const type = question.body === undefined ? {} : { "Content-Type": "application/json" };
-    const patienceMs = isLong ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
     try {
       const answer = await transport.request({
         ...question,
         master,
         headers: { ...headers, ...type },
-        patienceMs,
+        ...timeoutFields(isLong ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS),
       });
       if (!PASSING.has(answer.status)) {
         this.#route.leader = master;

@@ -8,6 +8,7 @@ import type { UserRequest } from "../../kernel/user-request.ts";
  * depends on this interface can be tested with an in-memory implementation.
  */
 export interface KeyStore {
+  /** Returns the key's entry, or undefined if the key does not exist. */
   get(key: string): Promise<StoreEntry | undefined>;
   /** Returns a consistent snapshot of all entries whose keys start with `prefix`, sorted by UTF-16 code units. */
   list(prefix?: string): Promise<StoreListing>;
@@ -22,7 +23,9 @@ export interface KeyStore {
   watch(prefix?: string, afterRevision?: number, signal?: AbortSignal): AsyncIterable<StoreNews>;
 }
 
+/** A key with its value and version. */
 export interface StoreEntry {
+  /** The key. */
   readonly key: string;
   /** The value: any text, by convention JSON. */
   readonly value: string;
@@ -32,20 +35,25 @@ export interface StoreEntry {
   readonly secret?: true;
 }
 
+/** A value to write. With `secret`, it is encrypted before it enters the masters' log. */
 export type StoreValue = string | { readonly value: string; readonly secret: true };
 
+/** A consistent snapshot of a range of keys. */
 export interface StoreListing {
   /** The cluster's revision at the time of the snapshot. Pass it to `watch` to continue from there. */
   readonly revision: number;
+  /** The entries, sorted by key. */
   readonly entries: readonly StoreEntry[];
 }
 
+/** A transaction: preconditions, writes and deletions. */
 export interface StoreChange {
   /**
    * Preconditions: the version that each key must have, or 0 if it must not exist. The keys need not be among those
    * changed.
    */
   readonly expect?: Readonly<Record<string, number>>;
+  /** The values to write, by key. */
   readonly put?: Readonly<Record<string, StoreValue>>;
   /** Keys to delete. Missing keys are ignored. */
   readonly delete?: readonly string[];
@@ -55,15 +63,21 @@ export interface StoreChange {
 
 /** The result of a successful change. */
 export interface StoreChanged {
+  /** The revision of the change, which is the new version of every key that it wrote. */
   readonly revision: number;
 }
 
+/** Why a change was rejected. A rejected change has no effect. */
 export type StoreRefusal =
   /** A precondition failed: `keys` do not have the expected versions. */
   | { readonly kind: "conflict"; readonly keys: readonly string[] }
   /** A value, the change or the owner's total exceeds a size limit. `message` names the limit. */
   | { readonly kind: "too-large"; readonly message: string };
 
+/**
+ * An event of `watch`: either the keys that one change wrote and deleted, or a full listing that replaces all earlier
+ * state.
+ */
 export type StoreNews =
   | {
       readonly kind: "changed";

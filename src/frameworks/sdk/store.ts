@@ -22,6 +22,7 @@ import type {
   StoreRefusal,
 } from "./store-types.ts";
 
+/** Options of a `Store`. */
 export interface StoreOptions extends Identity {
   /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
   readonly masters: string | readonly string[];
@@ -37,8 +38,12 @@ export interface StoreOptions extends Identity {
    * the store is retained.
    */
   readonly frameworkId?: string;
+  /** How long a call is retried until a leader responds, in milliseconds. Default: one minute. */
+  readonly timeoutMs?: number;
   /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number;
+  /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
+  readonly platform?: Partial<Outside>;
   /** @deprecated Use `platform`. */
   readonly outside?: Partial<Outside>;
 }
@@ -73,30 +78,33 @@ export class Store implements KeyStore {
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: StoreOptions) {
-    const { name, owner, frameworkId, patienceMs = STORE_PATIENCE_MS } = options;
+    const { name, owner, frameworkId } = options;
     this.#whose = owner === undefined ? {} : { owner };
     this.#path = `/tepui/v1/stores/${encodeURIComponent(name)}`;
     this.#frameworkId = frameworkId;
-    this.#outside = outsideOf(options.outside);
+    this.#outside = outsideOf({ ...options.outside, ...options.platform });
     this.#transport = this.#outside.connect(trustOf(options));
     this.#link = new StoreLink({
       masters: readMasters(options.masters),
       headers: headersOf(options),
       transport: this.#transport,
       outside: this.#outside,
-      patienceMs,
+      patienceMs: options.timeoutMs ?? options.patienceMs ?? STORE_PATIENCE_MS,
     });
   }
 
+  /** Returns the key's entry, or undefined if the key does not exist. */
   async get(key: string): Promise<StoreEntry | undefined> {
     const { entries } = await this.#read({ key });
     return entries[0];
   }
 
+  /** Returns a consistent snapshot of the entries whose keys start with `prefix`. */
   async list(prefix = ""): Promise<StoreListing> {
     return await this.#read({ prefix });
   }
 
+  /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
   async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRefusal>> {
     const { expect, put, delete: deleted } = change;
     const requests = onBehalfOf
@@ -119,6 +127,7 @@ export class Store implements KeyStore {
     throw new FrameworkError("refused", text, status);
   }
 
+  /** Yields the changes to keys that start with `prefix`. See `KeyStore.watch`. */
   async *watch(prefix = "", afterRevision?: number, signal?: AbortSignal): AsyncGenerator<StoreNews, void> {
     let after = afterRevision;
     for (let failures = 0; !isOff(signal); failures++) {

@@ -24,7 +24,13 @@ import {
   REDIRECTS_MAX,
   REQUEST_TIMEOUT_MS,
 } from "./limits.ts";
-import type { Outside, OutsideTimer, Transport, TransportAnswer } from "./outside.ts";
+import {
+  type Outside,
+  type OutsideTimer,
+  type Transport,
+  type TransportAnswer,
+  timeoutFields,
+} from "./outside.ts";
 import { Turns } from "./turns.ts";
 
 /** The contents of a SUBSCRIBE call. */
@@ -131,7 +137,7 @@ export class Subscription {
       const { master } = stream;
       const answer = await this.options.transport.request({
         ...{ master, method: "POST", path: SCHEDULER_PATH, headers, body },
-        patienceMs: CALL_TIMEOUT_MS,
+        ...timeoutFields(CALL_TIMEOUT_MS),
         isRepeatable: call.type === "ACKNOWLEDGE",
       });
       judge(answer.status, await textOf(answer, this.options.outside.clock));
@@ -152,7 +158,7 @@ export class Subscription {
         ...{ master, method: "POST", path: SCHEDULER_PATH, body: this.subscribeBody() },
         headers: { ...JSON_HEADERS, ...this.options.headers },
         isStream: true,
-        patienceMs: REQUEST_TIMEOUT_MS,
+        ...timeoutFields(REQUEST_TIMEOUT_MS),
         signal: this.subscribing.signal,
       });
       const streamId = answer.header("mesos-stream-id");

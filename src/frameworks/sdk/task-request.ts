@@ -12,9 +12,11 @@ import { addressText } from "../../kernel/address.ts";
 import { healthCheckOf, type TaskHealthCheck, wordsOf } from "./health-check.ts";
 import { networkInfo, OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
 
+/** A task to run, for `taskInfo` and `runTasks`. */
 export interface TaskRequest {
   /** The task id, unique within the framework. `runTasks` appends `.2`, `.3` and so on for retries. */
   readonly id: string;
+  /** The display name. Default: the id. */
   readonly name?: string;
   /** The number of CPUs, with a precision of 0.001. */
   readonly cpus: number;
@@ -29,12 +31,15 @@ export interface TaskRequest {
    * `bridge` if the task publishes ports, otherwise `host`.
    */
   readonly network?: string;
+  /** Container ports to publish on the agent. */
   readonly ports?: readonly PublishedPort[];
   /** Additional ContainerInfo fields. */
   readonly container?: Partial<ContainerInfo>;
   /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
   readonly limits?: NonNullable<TaskInfo["limits"]>;
+  /** The Unix user that runs the command. Default: the framework's user. */
   readonly user?: string;
+  /** Environment variables of the command. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
    * Files to fetch into the sandbox before the command starts; archives are extracted. Each is an HTTP or HTTPS URL, an
@@ -47,8 +52,11 @@ export interface TaskRequest {
   readonly healthCheck?: TaskHealthCheck;
 }
 
+/** The location of a task's sandbox. */
 export interface SandboxAddress {
+  /** `host:port` of the agent. */
   readonly agent: string;
+  /** The sandbox's virtual path in the agent's files API. */
   readonly path: string;
 }
 

@@ -6,6 +6,7 @@ import type {
   SchedulerOfferConstraints,
 } from "../../contract/types.ts";
 
+/** Which offers a framework wants to receive. */
 export interface OfferWishes {
   /** The roles to receive offers for. Default: `["*"]`. */
   readonly roles?: readonly string[];
@@ -34,8 +35,12 @@ export interface OfferWishes {
 /** A condition on an agent's attribute, hostname, region or zone, for example `{ attribute: "rack", equals: "r1" }`. */
 export type OfferConstraint = OfferConstraintSubject & OfferConstraintTest;
 
+/**
+ * The value that a constraint tests: the agent's first attribute with the given name, or its hostname, region or zone.
+ */
 export type OfferConstraintSubject =
-  { readonly attribute: string } | { readonly agent: "hostname" | "region" | "zone" };
+  | { readonly attribute: string }
+  | { readonly agent: "hostname" | "region" | "zone" };
 
 /**
  * The predicate of an offer constraint. Non-text attributes, such as numbers, pass every predicate except `exists`.

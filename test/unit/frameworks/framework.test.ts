@@ -115,6 +115,17 @@ test("rejects start() and does not retry when the subscription is rejected", asy
   expect(master.calls).toHaveLength(1);
 });
 
+test.each([
+  ["Framework has been removed", "framework-removed"],
+  ["Framework failed over", "failed-over"],
+  ["Framework is not authorized", undefined],
+])("the ERROR event '%s' has the reason %s", async (message, reason) => {
+  const { master, framework } = await subscribed();
+  const fatal = new Promise((resolve) => framework.on("fatal", resolve).on("error", () => undefined));
+  master.say({ type: "ERROR", error: { message } });
+  expect(await fatal).toMatchObject({ code: "fatal", reason, message });
+});
+
 test("an ERROR event ends the framework", async () => {
   const { master, framework } = await subscribed();
   const error = new Promise<Error>((resolve) => void framework.on("error", resolve));
@@ -276,7 +287,7 @@ test("stop() while no master responds rejects start() and ends the retries", asy
   await master.until(() => master.calls.length >= 2);
   await framework.stop();
   await failed;
-  await expect(framework.start()).rejects.toThrow("starts once");
+  await expect(framework.start()).rejects.toThrow("already been started");
   await expect(framework.revive()).rejects.toBeInstanceOf(FrameworkError);
 });
 

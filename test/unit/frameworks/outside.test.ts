@@ -76,8 +76,8 @@ class MasterInMemory implements Transport {
 test("a scheduler uses the injected clock and transport", async () => {
   const clock = new VirtualClock();
   const master = new MasterInMemory();
-  const outside = { clock, random: { uint32: () => 0 }, connect: () => master };
-  const framework = new Framework({ masters: "nowhere:1", name: "virtual", outside });
+  const platform = { clock, random: { uint32: () => 0 }, connect: () => master };
+  const framework = new Framework({ masters: "nowhere:1", name: "virtual", platform });
   await framework.start();
   let finishedAt = 0;
   const outcomes = runTasks(framework, [{ id: "t", cpus: 1, mem: 32, command: "true" }], {
@@ -113,8 +113,8 @@ test("a store retries when the master stalls in the middle of a response", async
       asked++ === 0 ? answer('{"revision":', false) : answer('{"revision":7,"entries":[]}', true),
     close: () => undefined,
   };
-  const outside = { clock, random: { uint32: () => 0 }, connect: () => master };
-  const listing = new Store({ masters: "nowhere:1", name: "mine", outside }).list();
+  const platform = { clock, random: { uint32: () => 0 }, connect: () => master };
+  const listing = new Store({ masters: "nowhere:1", name: "mine", platform }).list();
   await clock.advance(60_000);
   expect(asked).toBe(2);
   expect(await listing).toEqual({ revision: 7, entries: [] });
