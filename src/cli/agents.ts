@@ -213,7 +213,7 @@ async function carryOut(
   try {
     await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
   } catch (error) {
-    if (!(error instanceof RejectedError && error.message === "Unknown agent")) throw error;
+    if (!(error instanceof RejectedError && error.code === "agent-not-found")) throw error;
     throw new Error(`agent "${which}" not found; see ${LOOK}`, { cause: error });
   }
   return id;

@@ -136,7 +136,7 @@ async function end({ id }: FrameworkRow, flags: OperatorFlags): Promise<void> {
   try {
     await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: LOOK });
   } catch (error) {
-    if (!(error instanceof RejectedError && /No framework found/.test(error.message))) throw error;
+    if (!(error instanceof RejectedError && error.code === "framework-not-found")) throw error;
   }
 }
 

@@ -172,7 +172,7 @@ async function change(store: string, wanted: StoreChange, flags: StoreFlags): Pr
 
 function storeOf(name: string, { master, owner, timeout }: StoreFlags): Store {
   const whose = owner === undefined ? {} : { owner };
-  return new Store({ masters: master, name, patienceMs: timeout * 1_000, ...whose });
+  return new Store({ masters: master, name, timeoutMs: timeout * 1_000, ...whose });
 }
 
 async function entriesOf(

@@ -36,8 +36,16 @@ export interface HttpResponse {
 /** Authentication or authorization failed (401 or 403). */
 export class AccessDeniedError extends Error {}
 
+/** The Mesos operator API has no error codes. Its fixed messages are translated here. */
+const REJECTION_CODES: ReadonlyMap<string, RejectedError["code"]> = new Map([
+  ["Unknown agent", "agent-not-found"],
+  ["No framework found with specified ID", "framework-not-found"],
+]);
+
 /** The request is invalid or conflicts with the cluster's state. */
-export class RejectedError extends Error {}
+export class RejectedError extends Error {
+  readonly code: "agent-not-found" | "framework-not-found" | undefined = REJECTION_CODES.get(this.message);
+}
 
 /** Starts a request. The caller writes the body and ends it. */
 export function openRequest(url: string, options: RequestOptions): ClientRequest {
@@ -76,8 +84,15 @@ export async function request(url: string, options: RequestOptions = {}): Promis
     const response = await requestStream(url, options);
     return { url, status: response.statusCode ?? 0, text: (await readBody(response)).toString("utf8") };
   } catch (error) {
-    throw new Error(`${url}: ${(error as Error).message || "connection failed"}`);
+    throw new Error(`${url}: ${(error as Error).message || "connection failed"}`, { cause: error });
   }
+}
+
+/** @param error thrown by `request` */
+export function isConnectionRefused(error: unknown): boolean {
+  return (
+    error instanceof Error && (error.cause as NodeJS.ErrnoException | undefined)?.code === "ECONNREFUSED"
+  );
 }
 
 export async function readBody(response: IncomingMessage): Promise<Buffer> {

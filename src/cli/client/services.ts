@@ -2,7 +2,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Detail, RefusalBody } from "../../frameworks/services/definitions/index.ts";
 import { withFeatureHint } from "../feature-hint.ts";
-import { AccessDeniedError, type HttpResponse, isAccessDenied, RejectedError, request } from "./http.ts";
+import {
+  AccessDeniedError,
+  type HttpResponse,
+  isAccessDenied,
+  isConnectionRefused,
+  RejectedError,
+  request,
+} from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 import type { ServiceFlags } from "./settings.ts";
 
@@ -35,7 +42,7 @@ export async function servicesClient(flags: ServiceFlags): Promise<ServicesClien
       deadlineMs ??= performance.now() + TAKEOVER_MS;
       active++;
       // If the discovered host is down, a standby takes over within seconds and the masters report its address.
-      const mayMove = flags.services === undefined && !/ECONNREFUSED/.test(String(answer));
+      const mayMove = flags.services === undefined && !isConnectionRefused(answer);
       const hasTriedAll = answer instanceof Error && active === addresses.length && !mayMove;
       if (performance.now() > deadlineMs || hasTriedAll) {
         throw new Error(

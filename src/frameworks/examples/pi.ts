@@ -34,7 +34,7 @@ export interface PiResult {
   readonly tasksByAgent: ReadonlyMap<string, number>;
 }
 
-/** @throws Error if a task did not finish or wrote no result */
+/** @throws Error if a task did not finish or printed no result */
 export async function computePi(framework: Framework, options: PiOptions): Promise<PiResult> {
   const agents = new Map<string, string>();
   let done = 0;
