@@ -1,10 +1,10 @@
-// Mesos' ACL file, as an object out of its JSON: which principals may do what to which objects. What is no rule is an error
-// that says where it stands, for a rule that is passed over opens what it was to close.
+// Parses Mesos' ACL file, which says which principals may perform which actions on which objects. An invalid rule is an
+// error that gives its position, because skipping it could allow what it was meant to deny.
 import { err, ok, type Result } from "../kernel/result.ts";
 import { ACTIONS, type Action, isAction } from "./actions.ts";
 
 export interface Acls {
-  /** Whether what no rule is about is allowed. */
+  /** Whether a request that matches no rule is allowed. */
   readonly permissive: boolean;
   readonly rules: ReadonlyMap<Action, readonly Rule[]>;
 }
@@ -19,20 +19,20 @@ export type Entity =
   | { readonly type: "NONE" }
   | { readonly type: "SOME"; readonly values: readonly string[] };
 
-/** Both may hold any number of rules for one kind of action. */
+/** The maximum number of rules over all actions. */
 export const ACL_RULES_MAX = 100_000;
 
 const ALIKE_CHARACTERS = 4;
 
 export function readAcls(json: unknown): Result<Acls, string> {
-  if (!isFields(json)) return err('ACLs are a JSON object, such as {"run_tasks": [...]}');
+  if (!isFields(json)) return err('ACLs must be a JSON object, such as {"run_tasks": [...]}');
   const { permissive = true, ...kinds } = json;
-  if (typeof permissive !== "boolean") return err('"permissive" is true or false');
+  if (typeof permissive !== "boolean") return err('"permissive" must be true or false');
   const rules = new Map<Action, readonly Rule[]>();
   let count = 0;
   for (const [kind, list] of Object.entries(kinds)) {
-    if (!isAction(kind)) return err(`"${kind}" is no kind of action; ${alike(kind)}`);
-    if (!Array.isArray(list)) return err(`"${kind}" is no list of rules`);
+    if (!isAction(kind)) return err(`unknown action "${kind}"; ${alike(kind)}`);
+    if (!Array.isArray(list)) return err(`"${kind}" must be a list of rules`);
     const read = readRules(kind, list);
     if (!read.ok) return read;
     count += list.length;
@@ -42,11 +42,11 @@ export function readAcls(json: unknown): Result<Acls, string> {
   return ok({ permissive, rules });
 }
 
-/** Those that begin as the word does; all if none does. */
+/** Suggests the actions that share a prefix with `word`, or all actions if none does. */
 function alike(word: string): string {
   const all = Object.keys(ACTIONS);
   const near = all.filter((action) => action.startsWith(word.slice(0, ALIKE_CHARACTERS).toLowerCase()));
-  return `there are ${(near.length === 0 ? all : near).join(", ")}`;
+  return `expected one of ${(near.length === 0 ? all : near).join(", ")}`;
 }
 
 function readRules(kind: Action, list: readonly unknown[]): Result<readonly Rule[], string> {
@@ -61,10 +61,10 @@ function readRules(kind: Action, list: readonly unknown[]): Result<readonly Rule
 
 function readRule(kind: Action, item: unknown): Result<Rule, string> {
   const field = ACTIONS[kind];
-  const expected = `it takes "principals" and "${field}"`;
+  const expected = `expected the fields "principals" and "${field}"`;
   if (!isFields(item)) return err(expected);
   const strange = Object.keys(item).find((name) => name !== "principals" && name !== field);
-  if (strange !== undefined) return err(`"${strange}" does not belong there; ${expected}`);
+  if (strange !== undefined) return err(`unknown field "${strange}"; ${expected}`);
   const principals = readEntity("principals", item.principals);
   if (!principals.ok) return principals;
   const objects = readEntity(field, item[field]);
@@ -72,18 +72,18 @@ function readRule(kind: Action, item: unknown): Result<Rule, string> {
   return ok({ principals: principals.value, objects: objects.value });
 }
 
-/** Mesos has `{"values": [...]}` and `{"type": "ANY"}`; a bare list or a word is as clear. */
+/** Accepts Mesos' `{"values": [...]}` and `{"type": "ANY"}`, and also a bare list or string. */
 function readEntity(name: string, given: unknown): Result<Entity, string> {
   if (given === undefined || given === null)
-    return err(`"${name}" is missing; {"type": "ANY"} stands for all, {"type": "NONE"} for none`);
+    return err(`"${name}" is missing; use {"type": "ANY"} for all or {"type": "NONE"} for none`);
   if (typeof given === "string") return ok(entityCalled(given) ?? { type: "SOME", values: [given] });
   const { type, values } = Array.isArray(given) ? { type: undefined, values: given } : (given as Fields);
   const whole = typeof type === "string" ? entityCalled(type) : null;
   if (whole !== null) return ok(whole);
   if (type !== undefined && String(type).toUpperCase() !== "SOME")
-    return err(`"${name}" has the type "${String(type)}"; there are SOME, ANY and NONE`);
+    return err(`"${name}" has the type "${String(type)}"; expected SOME, ANY or NONE`);
   if (!Array.isArray(values) || values.length === 0 || !values.every((value) => typeof value === "string"))
-    return err(`"${name}" names nothing: "values" is to be a list of texts`);
+    return err(`"${name}": "values" must be a non-empty list of strings`);
   return ok({ type: "SOME", values });
 }
 
@@ -98,7 +98,7 @@ function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** As `{"type": "NONE"}` would be read aloud. */
+/** Formats an entity for messages: its values, `ANY` or `NONE`. */
 export function entityText(entity: Entity): string {
   return entity.type === "SOME" ? entity.values.join(", ") : entity.type;
 }

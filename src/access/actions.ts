@@ -1,6 +1,6 @@
-// What callers may be allowed to do, by the names of Mesos' ACLs, and what the objects of each are called there.
+// The actions that can be authorized, named as in Mesos' ACLs, and the objects that they apply to.
 
-/** The value is the field of an ACL beside `principals`. */
+/** Maps each action to the ACL field that lists its objects. */
 export const ACTIONS = {
   register_frameworks: "roles",
   run_tasks: "users",
@@ -56,7 +56,7 @@ export const ACTIONS = {
   modify_resource_provider_configs: "resource_providers",
   mark_resource_providers_gone: "resource_providers",
   prune_images: "images",
-  /** Mesos has no such thing as the following. */
+  /** The remaining actions do not exist in Mesos. */
   change_members: "members",
   manage_tokens: "tokens",
   use_stores: "store_owners",
@@ -70,7 +70,10 @@ export function isAction(name: string): name is Action {
   return Object.hasOwn(ACTIONS, name);
 }
 
-/** What Mesos asks two ACLs for: as whom something is to run, and in whose container. Both have to allow it. */
+/**
+ * Permissions for which Mesos checks two ACLs: the user to run as, and the user of the parent container. Both must
+ * allow the request.
+ */
 const COMPOSED = {
   launch_nested_containers: [
     "launch_nested_containers_as_user",
@@ -82,7 +85,7 @@ const COMPOSED = {
   ],
 } as const satisfies Readonly<Record<string, readonly Action[]>>;
 
-/** What calls are said to need. */
+/** The permission that an API call requires: one action, or a composite of two. */
 export type Permission = Action | keyof typeof COMPOSED;
 
 export function actionsOf(permission: Permission): readonly Action[] {
@@ -95,22 +98,28 @@ export function isPermission(name: string): name is Permission {
   return isAction(name) || Object.hasOwn(COMPOSED, name);
 }
 
-/** What somebody wants to do something with. Without anything it stands for all there are. */
+/** The object of an action. An empty object stands for all objects. */
 export interface Subject {
-  /** Of what is in a container it is that of the outermost one. */
+  /** For a nested container, the id of the top-level container. */
   readonly id?: string;
-  /** Under which its processes run. */
+  /** The Unix user that the object's processes run as. */
   readonly user?: string;
   readonly role?: string;
-  /** Whose it is: of a framework, a reservation or a volume. */
+  /** The principal that owns the framework, reservation or volume. */
   readonly principal?: string;
-  /** Of an endpoint, or of the service or job that the object is or belongs to. */
+  /** The path of an endpoint, or of the service or job that the object is or belongs to. */
   readonly path?: string;
-  /** Set on the frameworks and stores of the services and the jobs, and on their tasks: ACL rules by path apply to them. */
+  /**
+   * Set on the frameworks, stores and tasks of the built-in services and jobs. ACL rules by path apply to these
+   * objects.
+   */
   readonly workloads?: "services" | "jobs";
 }
 
-/** By which ACLs tell objects apart; null for all, which is also how those are asked for that ACLs have no names for. */
+/**
+ * Returns the value that the action's ACLs match against. Null means all objects, and is also used for objects that
+ * ACLs cannot name.
+ */
 export function nameIn(action: Action, { user, role, principal, path }: Subject): string | null {
   switch (ACTIONS[action]) {
     case "roles":

@@ -1,11 +1,11 @@
-// What a caller may do by its role, where no ACL says otherwise.
+// The actions that each built-in role allows when no ACL matches.
 import type { Action, Subject } from "./actions.ts";
 import type { Caller, CallerRole } from "./callers.ts";
 
-/** Those of the whole cluster's operators are more than what they need from day to day. */
+/** Actions that operators do not need for daily work. */
 const FOR_ADMINS: ReadonlySet<Action> = new Set(["manage_tokens", "change_members"]);
 
-/** What there is and how it is; no files, and nothing that changes anything. */
+/** Read-only actions, excluding access to files. */
 const VIEWS: ReadonlySet<Action> = new Set([
   "get_quotas",
   "get_endpoints",
@@ -36,7 +36,7 @@ const OF_FRAMEWORKS: ReadonlySet<Action> = new Set([
   "view_roles",
 ]);
 
-/** A framework may do it to what is its own. */
+/** Actions that a framework may perform only on its own objects. */
 const TO_OWN: ReadonlySet<Action> = new Set([
   "teardown_frameworks",
   "unreserve_resources",

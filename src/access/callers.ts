@@ -1,24 +1,27 @@
-// Who calls, once that is known.
+// The authenticated principal of a request.
 import type { ServiceRules } from "./service-rules.ts";
 
-/** For those who want no ACL file: what each may do stands in caller-roles.ts. */
+/** Built-in roles, an alternative to writing an ACL file. See principal-roles.ts for what each allows. */
 export const CALLER_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
 export type CallerRole = (typeof CALLER_ROLES)[number];
 
 export interface Caller {
-  /** What Mesos calls a principal. */
+  /** The principal's name, as used in ACLs. */
   readonly name: string;
-  /** Left out: the ACLs alone say what it may do. */
+  /** If absent, only the ACLs decide what the principal may do. */
   readonly role?: CallerRole;
-  /** It has shown its secret, or signed in just now, and has no token yet that may be withdrawn. */
+  /** Authenticated with a secret or a fresh sign-in, rather than with a revocable token. */
   readonly isBySecret?: true;
-  /** Of the token that it has shown, if the cluster has given it. */
+  /** The id of the presented token, if this cluster issued it. */
   readonly tokenId?: string;
-  /** Its token is a ticket for this agent, or for all (`*`): masters say whose it is, and do nothing for it. */
+  /**
+   * Set if the token is a ticket for this agent, or for all agents (`*`). Masters identify a ticket's holder but accept
+   * no other request with it.
+   */
   readonly onlyAt?: string;
-  /** On an agent: the masters' rules by path for this principal. They follow the agent's own. */
+  /** On an agent: the masters' rules by path for this principal. They are checked after the agent's own. */
   readonly serviceRules?: ServiceRules;
-  /** It is an executor, or something in its container, by the token that the agent gave it. */
+  /** Set if the client presented the token that the agent issued to an executor. */
   readonly executor?: ExecutorClaims;
 }
 
@@ -33,8 +36,8 @@ export function isCallerRole(word: unknown): word is CallerRole {
 }
 
 /**
- * Null for a role that there is not, such as a misspelt one, or one of a newer version: without a role the caller could do
- * more than that role was to allow.
+ * Returns null for an unknown role, such as a misspelled one or one from a newer version. Ignoring the role could give
+ * the principal more rights than intended.
  */
 export function callerWith(name: string, role: unknown): Caller | null {
   if (role === null || role === undefined) return { name };

@@ -1,9 +1,12 @@
-// What a JSON Web Token says of its holder, once its signature is proven.
+// Maps the claims of a verified JSON Web Token to a principal.
 import { type Caller, callerWith } from "./callers.ts";
 
 export type Claims = Readonly<Record<string, unknown>>;
 
-/** Null if it names nobody, or a role that there is not. `sub` is the principal, `role` what it may do; Mesos' tokens of executors have neither. */
+/**
+ * `sub` is the principal and `role` its role; Mesos' executor tokens have neither. Returns null if the subject is
+ * missing or the role is unknown.
+ */
 export function callerOfClaims({ sub, role, fid, eid, cid }: Claims): Caller | null {
   if (typeof fid === "string" && typeof eid === "string" && typeof cid === "string") {
     return { name: eid, executor: { frameworkId: fid, executorId: eid, containerId: cid } };
@@ -12,7 +15,7 @@ export function callerOfClaims({ sub, role, fid, eid, cid }: Claims): Caller | n
   return callerWith(sub, role);
 }
 
-/** What Mesos has in the tokens of executors. */
+/** The claims of a Mesos executor token. */
 export function claimsOfExecutor(frameworkId: string, executorId: string, containerId: string): Claims {
   return { fid: frameworkId, eid: executorId, cid: containerId };
 }

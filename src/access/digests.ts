@@ -1,9 +1,9 @@
-// Secrets as hashes.
+// Hashing and comparison of secrets.
 
-/** SHA-256 of the text's UTF-8, in lower-case hexadecimal. */
+/** Returns the SHA-256 of the UTF-8 text, in lowercase hex. */
 export type Digest = (text: string) => string;
 
-/** Takes as long whatever is different, and tells nobody how much of it is right. */
+/** Compares in constant time, so that timing does not reveal how much of a secret is correct. */
 export function isSame(one: string, other: string): boolean {
   let difference = one.length ^ other.length;
   for (let i = 0; i < one.length; i++) difference |= one.charCodeAt(i) ^ other.charCodeAt(i);

@@ -1,12 +1,11 @@
-// What masters and agents ask before they do what somebody wants: who it is, and whether it may. The answers are theirs to
-// write.
+// Authentication and authorization of one request, shared by masters and agents. Each writes its own HTTP response.
 import type { Acls } from "./acls.ts";
 import { actionsOf, nameIn, type Permission, type Subject } from "./actions.ts";
 import type { Caller } from "./callers.ts";
 import { identify, type Proof, type Register } from "./identify.ts";
 import { verdictOn } from "./verdicts.ts";
 
-/** As in a request: nothing, or something that is in no form that is known. */
+/** The credential in a request: `nothing` if it has none, `nonsense` if it is malformed. */
 export type Shown = Proof | "nothing" | "nonsense";
 
 export interface Denial {
@@ -26,8 +25,8 @@ export interface Need {
 const NOBODY: Admission = { isAdmitted: true, caller: null };
 
 /**
- * Who shows nothing, or the wrong thing, is nobody; that is enough where it is not asked for.
- * @param isAsked whoever comes has to say who it is
+ * Authenticates a request. If authentication is optional, a missing or invalid credential makes the client anonymous.
+ * @param isRequired whether the client must authenticate
  */
 export function admit(register: Register, shown: Shown, isAsked: boolean): Admission | Promise<Admission> {
   if (typeof shown === "string") return isAsked ? denied(shown) : NOBODY;
@@ -37,18 +36,18 @@ export function admit(register: Register, shown: Shown, isAsked: boolean): Admis
   return caller instanceof Promise ? caller.then(admission) : admission(caller);
 }
 
-const WHAT_HELPS = "Log in with `tepui login`, or send credentials or a token in the header Authorization";
+const WHAT_HELPS = "Log in with `tepui login`, or send credentials or a token in the Authorization header";
 
 function denied(why: "nothing" | "nonsense" | "wrong"): Admission {
   const text = {
-    nothing: `This cluster answers only to those it knows. ${WHAT_HELPS}`,
-    nonsense: "The header Authorization is neither Basic nor Bearer",
-    wrong: "These credentials, this token or this certificate are not known here, or hold no more",
+    nothing: `This cluster requires authentication. ${WHAT_HELPS}`,
+    nonsense: "The Authorization header is neither Basic nor Bearer",
+    wrong: "The credentials, token or certificate are unknown, expired or revoked",
   }[why];
   return { isAdmitted: false, denial: { status: 401, text } };
 }
 
-/** Why the caller may not do all of this; null if it may. */
+/** Returns the denial for the first request that is not authorized, or null if all are. */
 export function denialOf(acls: Acls | null, caller: Caller | null, needs: readonly Need[]): Denial | null {
   for (const { permission, subject } of needs) {
     const { isAllowed, reason } = verdictOn(acls, caller, permission, subject);
@@ -58,8 +57,8 @@ export function denialOf(acls: Acls | null, caller: Caller | null, needs: readon
 }
 
 function denialText(caller: Caller | null, permission: Permission, subject: Subject, reason: string): string {
-  const who = caller === null ? "Nobody in particular" : `'${caller.name}'`;
+  const who = caller === null ? "An anonymous client" : `'${caller.name}'`;
   const [action] = actionsOf(permission);
   const what = (action === undefined ? null : nameIn(action, subject)) ?? subject.id;
-  return `${who} may not do ${permission}${what === undefined ? "" : ` on '${what}'`}: ${reason}`;
+  return `${who} is not authorized for ${permission}${what === undefined ? "" : ` on '${what}'`}: ${reason}`;
 }

@@ -1,40 +1,45 @@
-// From what a caller shows to who it is.
+// The authenticator: resolves a presented credential to a principal.
 import { type Caller, callerWith } from "./callers.ts";
 import { type Credentials, callerBySecret } from "./credentials.ts";
 import type { Digest } from "./digests.ts";
 import { callerByToken, isToken, type KnownToken } from "./tokens.ts";
 
-/** What others can be asked about, too. */
+/** A credential from the Authorization header. Unlike a certificate, it can be forwarded for verification. */
 export type SentProof =
   | { readonly kind: "basic"; readonly principal: string; readonly secret: string }
   | { readonly kind: "bearer"; readonly token: string };
 
-/** The cluster's authority has signed it. */
+/** A client certificate signed by the cluster's CA. */
 export interface CertificateProof {
   readonly kind: "certificate";
   readonly id: string;
   readonly name: string;
   readonly role: string;
-  /** Wall time, ms. */
+  /** Wall-clock time in milliseconds. */
   readonly expiresAt: number;
 }
 
 export type Proof = SentProof | CertificateProof;
 
-/** By what callers are known. What can change while the process runs is asked for anew each time. */
+/**
+ * The sources that credentials are checked against. They are functions because their contents can change at run time.
+ */
 export interface Register {
   readonly digest: Digest;
   credentials(): Credentials;
   tokenCalled(id: string): KnownToken | null;
-  /** False if it was revoked. */
+  /** Returns false if the certificate was revoked. */
   certificateHolds(certificate: CertificateProof): boolean;
-  /** The holder of a JSON Web Token whose signature and times are right; null for any other text. */
+  /** Returns the principal of a JSON Web Token with a valid signature and lifetime, or null for any other text. */
   holderOf(token: string): Promise<Caller | null>;
-  /** Others who may know a caller that is not known here; nobody if left out. */
+  /** An optional fallback for credentials that are not known locally. */
   askOthers?(proof: SentProof): Promise<Caller | null>;
 }
 
-/** Null if it proves nothing. No promise where none is needed: calls come by the ten thousand a second. */
+/**
+ * Returns null if the credential is invalid. Stays synchronous where possible, because it runs tens of thousands of
+ * times per second.
+ */
 export function identify(register: Register, proof: Proof): Caller | null | Promise<Caller | null> {
   if (proof.kind === "certificate")
     return register.certificateHolds(proof) ? callerWith(proof.name, proof.role) : null;

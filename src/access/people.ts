@@ -1,36 +1,36 @@
-// People who have signed in with an account from elsewhere: what the provider's token says of them becomes a caller and a role.
+// Maps the claims of an OpenID Connect ID token to a principal and a role.
 import { type Caller, type CallerRole, callerWith, isCallerRole } from "./callers.ts";
 import type { Claims } from "./claims.ts";
 
 export interface PeopleRules {
-  /** The claim with the principal's name. */
+  /** The claim that holds the principal's name. */
   readonly principal: string;
-  /** The first that holds counts. */
+  /** The first matching rule applies. */
   readonly roles: readonly RoleRule[];
 }
 
-/** Whose claim is, or has among others, this value. */
+/** Grants `role` to users whose claim equals or contains `value`. */
 export interface RoleRule {
-  /** Null: everybody. */
+  /** Null matches every user. */
   readonly claim: string | null;
   readonly value: string;
   readonly role: CallerRole;
 }
 
-/** Whom no rule is about may look, and change nothing. */
+/** Users that match no rule get read-only access. */
 const ROLE_OF_OTHERS: CallerRole = "viewer";
 
-/** `groups:admins=admin`, or `*=operator`. Null for anything else. */
+/** Parses `groups:admins=admin` or `*=operator`. Returns null for anything else. */
 export function readRoleRule(text: string): RoleRule | null {
   const [, who = "", role = ""] = /^(.*)=([^=]*)$/.exec(text.trim()) ?? [];
   if (!isCallerRole(role)) return null;
   if (who === "*") return { claim: null, value: "", role };
-  // The name of a claim may be a URL, with colons of its own.
+  // A claim name may be a URL, which contains colons itself.
   const [, claim = "", value = ""] = /^(.+):([^:]+)$/.exec(who) ?? [];
   return claim === "" ? null : { claim, value, role };
 }
 
-/** Null if the token does not name them, or by an address that nobody has confirmed. */
+/** Returns null if the token has no usable name, or if the name is an unverified email address. */
 export function callerOfPerson(claims: Claims, { principal, roles }: PeopleRules): Caller | null {
   const name = claims[principal];
   if (typeof name !== "string" || !/^[^\s:]+$/.test(name)) return null;
@@ -40,7 +40,7 @@ export function callerOfPerson(claims: Claims, { principal, roles }: PeopleRules
   return caller === null ? null : { ...caller, isBySecret: true };
 }
 
-/** By its name, or by a path of names with dots: `realm_access.roles`. */
+/** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */
 function valuesOf(claims: Claims, claim: string): readonly unknown[] {
   let found: unknown = claims[claim];
   if (found === undefined) {

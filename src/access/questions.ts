@@ -1,13 +1,16 @@
-// "May I kill task X?": which permission such words ask for, and for what kind of thing.
+// Parses a permission query such as `kill task web` into a permission and the kind of object that it names.
 import { isPermission, type Permission } from "./actions.ts";
 
-/** How what is named is to be found. `framework`: by its id or name; `task` too, and whose it is counts. */
+/**
+ * The kind of object that a query names. Frameworks and tasks are looked up by id or name; a task is checked against
+ * its framework.
+ */
 export type Named = "task" | "framework" | "role" | "user" | "principal" | "path" | "nothing";
 
 export interface Question {
   readonly permission: Permission;
   readonly named: Named;
-  /** Null: any. */
+  /** Null means any object. */
   readonly name: string | null;
 }
 
@@ -51,7 +54,10 @@ const MEANINGS: readonly Meaning[] = [
   ["release", "agent", "manage_tokens", "nothing"],
 ];
 
-/** Words such as `kill task web`, or the name of a permission and what it is for. Null if they mean nothing. */
+/**
+ * Parses arguments such as `kill task web`, or a permission name followed by an object. Returns null if they are not
+ * recognized.
+ */
 export function questionIn(words: readonly string[]): Question | null {
   const [verb = "", noun = "", ...names] = words;
   const permission = verb.toLowerCase().replaceAll("-", "_");
@@ -64,7 +70,7 @@ export function questionIn(words: readonly string[]): Question | null {
   return { permission: meaning[2], named: meaning[3], name: nameOf(names) };
 }
 
-/** Some that are understood, for whoever has asked otherwise. */
+/** Example queries for the error message. */
 export const EXAMPLES = [
   "kill task web",
   "run tasks root",

@@ -1,35 +1,37 @@
-// How many calls each principal may make. Who makes more waits for its turn, and is refused once too many of its calls wait.
+// Per-principal rate limits. Calls above the rate are delayed, and rejected once too many are queued.
 import { err, ok, type Result } from "../kernel/result.ts";
 
 export interface Rate {
-  /** Calls a second. */
+  /** Calls per second. */
   readonly qps: number;
-  /** Calls that may wait. */
+  /** The maximum number of queued calls. */
   readonly capacity: number;
 }
 
 export interface RateLimits {
-  /** Null: as many as it likes. */
+  /** A null rate means unlimited. */
   readonly byPrincipal: ReadonlyMap<string, Rate | null>;
-  /** All others share this; null if there is no limit for them. */
+  /** The rate shared by all other principals, or null if they are unlimited. */
   readonly others: Rate | null;
 }
 
-/** Where none is said. */
 const CAPACITY = 10_000;
 const SECOND_MS = 1_000;
 
-/** As Mesos has it: `limits` with `principal`, `qps` and `capacity`, and `aggregate_default_qps` for all others together. */
+/**
+ * Parses Mesos' format: `limits` with `principal`, `qps` and `capacity`, and `aggregate_default_qps` for all other
+ * principals together.
+ */
 export function readRateLimits(json: unknown): Result<RateLimits, string> {
-  if (!isObject(json)) return err("rate limits are a JSON object");
+  if (!isObject(json)) return err("rate limits must be a JSON object");
   const { limits = [], aggregate_default_qps, aggregate_default_capacity } = json;
-  if (!Array.isArray(limits)) return err('"limits" is a list');
+  if (!Array.isArray(limits)) return err('"limits" must be a list');
   const byPrincipal = new Map<string, Rate | null>();
   for (const limit of limits) {
     const principal = isObject(limit) ? limit.principal : undefined;
     if (!isObject(limit) || typeof principal !== "string" || principal === "")
-      return err('each of "limits" names a "principal"');
-    if (byPrincipal.has(principal)) return err(`'${principal}' is there twice`);
+      return err('each entry of "limits" must have a "principal"');
+    if (byPrincipal.has(principal)) return err(`'${principal}' is listed twice`);
     const rate = rateOf(limit.qps, limit.capacity);
     if (!rate.ok) return err(`'${principal}': ${rate.error}`);
     byPrincipal.set(principal, rate.value);
@@ -39,10 +41,10 @@ export function readRateLimits(json: unknown): Result<RateLimits, string> {
 }
 
 function rateOf(qps: unknown, capacity: unknown): Result<Rate | null, string> {
-  if (qps === undefined) return capacity === undefined ? ok(null) : err('"capacity" goes with "qps"');
-  if (typeof qps !== "number" || !(qps > 0) || !Number.isFinite(qps)) return err('"qps" is a number above 0');
+  if (qps === undefined) return capacity === undefined ? ok(null) : err('"capacity" requires "qps"');
+  if (typeof qps !== "number" || !(qps > 0) || !Number.isFinite(qps)) return err('"qps" must be a number above 0');
   const calls = capacity === undefined ? CAPACITY : Number(capacity);
-  if (!Number.isSafeInteger(calls) || calls < 0) return err('"capacity" is a whole number');
+  if (!Number.isSafeInteger(calls) || calls < 0) return err('"capacity" must be a whole number');
   return ok({ qps, capacity: calls });
 }
 
@@ -50,17 +52,20 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Gives each call its turn. */
+/** Spaces out calls according to the rate limits. */
 export class Pacer {
   readonly #limits: () => RateLimits | null;
-  /** By principal, "" for all others: when the next call may go on. */
+  /** The earliest time for the next call, by principal. The key "" stands for all other principals. */
   readonly #freeAtMs: Map<string, number> = new Map();
 
   constructor(limits: () => RateLimits | null) {
     this.#limits = limits;
   }
 
-  /** How long the call has to wait; null if it is one too many. @param nowMs monotonic */
+  /**
+   * Returns how long the call must wait, or null if the queue is full.
+   * @param nowMs monotonic time
+   */
   delayMs(principal: string | null, nowMs: number): number | null {
     const limits = this.#limits();
     if (limits === null) return 0;

@@ -3,7 +3,7 @@
 
 export interface ServiceRule {
   readonly isAllowed: boolean;
-  /** As in the ACLs; absent for all paths. */
+  /** The path patterns from the ACL. Absent if the rule covers all paths. */
   readonly paths?: readonly string[];
   /** Names the rule in an error response. Older masters do not send it. */
   readonly reason?: string;

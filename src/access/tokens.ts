@@ -1,5 +1,5 @@
-// Tokens that callers show instead of a secret of their own: `tepui_<id>_<secret>`, by which scanners for lost secrets find
-// them. Who has given them keeps the hash of the secret only.
+// API tokens of the form `tepui_<id>_<secret>`. The prefix lets secret scanners find leaked tokens. The issuer stores
+// only the hash of the secret.
 import type { Random } from "../kernel/ports.ts";
 import { type Caller, callerWith } from "./callers.ts";
 import { type Digest, isSame } from "./digests.ts";
@@ -10,23 +10,23 @@ export function isToken(text: string): boolean {
   return FORM.test(text);
 }
 
-/** What is known of a token. */
+/** The stored record of a token. */
 export interface KnownToken {
   readonly principal: string;
   readonly role: string | null;
   readonly hash: string;
-  /** The agent where alone it is good, `*` for all agents; left out if it is for masters. */
+  /** The only agent that accepts the token, or `*` for all agents. Absent for tokens that masters accept. */
   readonly onlyAt?: string;
 }
 
 export interface NewToken {
   readonly id: string;
   readonly hash: string;
-  /** For its holder, and nobody else. */
+  /** The full token. Only its holder gets it. */
   readonly text: string;
 }
 
-/** @param random the operating system's */
+/** @param random must be cryptographically secure */
 export function newToken(random: Random, digest: Digest): NewToken {
   const word = (): string => random.uint32().toString(16).padStart(8, "0");
   const id = word();
@@ -34,7 +34,7 @@ export function newToken(random: Random, digest: Digest): NewToken {
   return { id, hash: digest(secret), text: `tepui_${id}_${secret}` };
 }
 
-/** Null if it is none, or one that nobody knows. */
+/** Returns null if the token is malformed or unknown. */
 export function callerByToken(
   text: string,
   tokenCalled: (id: string) => KnownToken | null,

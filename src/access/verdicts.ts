@@ -1,5 +1,6 @@
-// Whether a caller may do something, and which rule says so. The first ACL that is about it decides, as in Mesos; then the
-// caller's role, if it has one; then whether the ACLs are permissive.
+// The authorizer: decides whether a principal may perform an action, and names the deciding rule. As in Mesos, the
+// first matching ACL decides. Without a match the principal's role decides, and without a role the `permissive`
+// setting.
 import { type Acls, type Entity, entityText, type Rule } from "./acls.ts";
 import { ACTIONS, type Action, actionsOf, nameIn, type Permission, type Subject } from "./actions.ts";
 import { roleAllows } from "./caller-roles.ts";
@@ -8,13 +9,18 @@ import { covers, ruleFor, type ServiceRule, type ServiceRules, viewRuleFor } fro
 
 export interface Verdict {
   readonly isAllowed: boolean;
-  /** The rule, in words. */
+  /** A description of the deciding rule. */
   readonly reason: string;
-  /** What ACLs say to the caller about single services, where it was asked about all: the first that covers one decides. */
+  /**
+   * The principal's rules by path, if the request was about all services. The first rule that covers a path decides.
+   */
   readonly services?: readonly ServiceRule[];
 }
 
-/** @param acls null where none were given. @param caller null for one that nobody knows */
+/**
+ * @param acls null if none are configured
+ * @param principal null for an anonymous client
+ */
 export function verdictOn(
   acls: Acls | null,
   caller: Caller | null,
@@ -23,7 +29,7 @@ export function verdictOn(
 ): Verdict {
   if (caller?.executor !== undefined) {
     const isAllowed = subject.id === caller.executor.containerId;
-    return { isAllowed, reason: "an executor may do what it likes in its own container, and nothing else" };
+    return { isAllowed, reason: "an executor has access only to its own container" };
   }
   const verdicts = actionsOf(permission).map((action) => verdictOnAction(acls, caller, action, subject));
   const verdict = verdicts.find(({ isAllowed }) => !isAllowed) ?? (verdicts[0] as Verdict);
@@ -33,7 +39,7 @@ export function verdictOn(
 
 const SERVICES: ReadonlySet<Permission> = new Set(["view_services", "change_services"]);
 
-/** Who holds them knows their paths, and asks once for all. */
+/** Returns the principal's rules by path, so that the services framework can check any path without another request. */
 function rulesAboutServices(
   acls: Acls | null,
   caller: Caller | null,
@@ -59,7 +65,10 @@ export function serviceRulesOf(acls: Acls | null, caller: Caller | null): Servic
   };
 }
 
-/** For lists. The services' frameworks are also listed for a user with a rule for some paths, around that user's tasks. */
+/**
+ * Whether an object appears in lists. A user who may see some paths also sees the built-in frameworks, because they
+ * contain that user's tasks.
+ */
 export function isVisible(
   acls: Acls | null,
   caller: Caller | null,
@@ -75,8 +84,8 @@ export function isVisible(
 const TASK_VIEWS: ReadonlySet<Action> = new Set(["view_tasks", "view_executors", "view_containers"]);
 
 /**
- * What rules by path say about an action on a service, its tasks or the services' stores. A path that may not be viewed is
- * closed to every action; one that may be viewed shows its tasks; one that may be changed also shows their files.
+ * Finds the rule by path for an action on a service, its tasks or the services' stores. Denying view on a path denies
+ * every action on it. Allowing view shows its tasks. Allowing change also gives access to their sandboxes.
  */
 function pathRuleOn(
   acls: Acls | null,
@@ -97,7 +106,7 @@ function pathRuleOn(
   return action === "access_sandboxes" && change?.isAllowed === true ? change : undefined;
 }
 
-/** The first denying rule that no allowing rule for all paths comes before. */
+/** Returns the first denying rule, unless a rule that allows all paths precedes it. */
 function firstDenial(rules: readonly ServiceRule[]): ServiceRule | undefined {
   const rule = rules.find(({ isAllowed, paths }) => !isAllowed || paths === undefined);
   return rule?.isAllowed === false ? rule : undefined;
@@ -127,12 +136,12 @@ function verdictOnAction(
     const isAllowed = roleAllows(caller.role, caller, action, subject);
     return { isAllowed, reason: `the role ${caller.role} ${isAllowed ? "has" : "does not have"} ${action}` };
   }
-  if (acls === null) return { isAllowed: true, reason: "there are no ACLs, and no role limits the caller" };
+  if (acls === null) return { isAllowed: true, reason: "no ACLs are configured and the principal has no role" };
   const { permissive: isAllowed } = acls;
-  return { isAllowed, reason: `no ACL is about it, and "permissive" is ${isAllowed}` };
+  return { isAllowed, reason: `no ACL matches, and "permissive" is ${isAllowed}` };
 }
 
-/** No object can be kept from the caller: what there is need not be looked at one by one. */
+/** Whether the principal has the permission on every object, so that objects need not be checked individually. */
 export function mayDoToAll(acls: Acls | null, caller: Caller | null, permission: Permission): boolean {
   if (caller?.executor !== undefined) return false;
   const name = caller?.name ?? null;
@@ -149,7 +158,7 @@ export function mayDoToAll(acls: Acls | null, caller: Caller | null, permission:
   });
 }
 
-/** @param asked null for all */
+/** @param name null for all */
 function matches(entity: Entity, asked: string | null): boolean {
   return entity.type !== "SOME" || (asked !== null && entity.values.some((value) => covers(value, asked)));
 }

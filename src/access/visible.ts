@@ -1,9 +1,9 @@
-// Leaves out of an answer what its reader may not see: of the messages of masters and agents as well as of the JSON of older
-// paths, which call their lists the same.
+// Removes from a response the objects that the client may not view. Works on the protobuf messages of masters and
+// agents and on the JSON of the legacy endpoints, which use the same field names.
 import type { Permission, Subject } from "./actions.ts";
 import { executorSubject, pathInId, taskSubject } from "./workloads.ts";
 
-/** The lists that are looked through, by the names of their fields. */
+/** The lists to filter, by field name, with the permission that their items require. */
 const LISTS: ReadonlyMap<string, Permission> = new Map<string, Permission>([
   ...named("view_frameworks", "frameworks", "completed_frameworks", "recovered_frameworks"),
   ...named("view_frameworks", "unregistered_frameworks", "offers", "inverse_offers", "operations"),
@@ -18,7 +18,7 @@ const LISTS: ReadonlyMap<string, Permission> = new Map<string, Permission>([
   ...named("view_resource_providers", "resource_providers"),
 ]);
 
-/** Lists of resources: those of roles that the reader may not see are left out. */
+/** Lists of resources. Resources of roles that the client may not view are removed. */
 const RESOURCES: ReadonlySet<string> = new Set([
   "total_resources",
   "allocated_resources",
@@ -27,7 +27,7 @@ const RESOURCES: ReadonlySet<string> = new Set([
   "offered_resources_full",
 ]);
 
-/** What is reserved, by role. */
+/** Maps from role to reserved resources. */
 const BY_ROLE: ReadonlySet<string> = new Set([
   "reserved_resources",
   "reserved_resources_full",
@@ -36,18 +36,18 @@ const BY_ROLE: ReadonlySet<string> = new Set([
 
 export interface Viewer {
   sees(permission: Permission, subject: Subject): boolean;
-  /** Whose a framework is, and under which user it runs; undefined if it is not known any more. */
+  /** Returns a framework's principal and user, or undefined if the framework is no longer known. */
   framework(id: string): Subject | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** @param name of the list, if the answer is one */
+/** @param name the list's field name, if the response is a bare list */
 export function visibleTo(viewer: Viewer, answer: unknown, name = ""): unknown {
   return visible(viewer, answer, name, {});
 }
 
-/** @param around whose the thing is in which this one stands */
+/** @param parent the ACL object of the enclosing item */
 function visible(viewer: Viewer, value: unknown, name: string, around: Subject): unknown {
   if (Array.isArray(value) && RESOURCES.has(name))
     return value
@@ -67,7 +67,7 @@ function visible(viewer: Viewer, value: unknown, name: string, around: Subject):
     BY_ROLE.has(name)
       ? viewer.sees("view_roles", { role: field })
       : field !== "flags" || viewer.sees("view_flags", {});
-  // Of an agent's own description, which calls them as tasks call theirs.
+  // AgentInfo calls its total resources `resources`, the same name that tasks use.
   const nameOf = (field: string): string =>
     name === "agent_info" && field === "resources" ? "total_resources" : field;
   return Object.fromEntries(
@@ -77,7 +77,7 @@ function visible(viewer: Viewer, value: unknown, name: string, around: Subject):
   );
 }
 
-/** Containers that operators have launched are no framework's, and need another permission, too. */
+/** Standalone containers belong to no framework and require an additional permission. */
 function permissionsFor(list: string, item: Fields): readonly Permission[] {
   const permission = LISTS.get(list);
   if (permission === undefined) return [];
@@ -129,7 +129,9 @@ function withoutInstance({ disk: _disk, reservation: _reservation, ...resource }
   return { ...resource, reservations: reservations.map(({ labels: _labels, ...rest }: Fields) => rest) };
 }
 
-/** To whom a resource is reserved and allocated, in all forms that there are; none for what is free. */
+/**
+ * Returns the roles that a resource is reserved for or allocated to, in any resource format. Empty for a free resource.
+ */
 function rolesOf(resource: unknown): readonly string[] {
   if (!isFields(resource)) return [];
   const { reservations, role } = resource;
@@ -138,7 +140,10 @@ function rolesOf(resource: unknown): readonly string[] {
   return roles.filter((each) => each !== undefined && each !== "*") as readonly string[];
 }
 
-/** Messages have `{"value": …}`, the older paths the text itself, and our own paths names such as `frameworkId`. */
+/**
+ * Protobuf messages use `{"value": …}`, legacy endpoints a plain string, and Tepui's endpoints names such as
+ * `frameworkId`.
+ */
 function idIn(item: Fields, name: string): string | undefined {
   const own = name.replace("_id", "Id");
   return textIn(item, name) ?? textIn(fieldsIn(item, name) ?? {}, "value") ?? textIn(item, own);

@@ -4,13 +4,16 @@ import { pathOfJob } from "./service-rules.ts";
 
 export type Workloads = NonNullable<Subject["workloads"]>;
 
-/** @param name of a framework, or of its store */
+/** @param name the name of a framework or of its store */
 export function workloadsOf(name: string): Pick<Subject, "workloads"> {
   if (name === "marathon") return { workloads: "services" };
   return name === "jobs" ? { workloads: "jobs" } : {};
 }
 
-/** `shop_web.instance-UUID…` and `shop.report_RUN.0.1`; undefined for any other id. */
+/**
+ * Extracts the path from ids such as `shop_web.instance-UUID…` and `shop.report_RUN.0.1`. Returns undefined for any
+ * other id.
+ */
 export function pathInId(workloads: Workloads, id: string): string | undefined {
   if (workloads === "jobs") {
     const [, job] = /^(.+)_\d{14}[A-Za-z0-9]{5}\.\d+\.\d+$/.exec(id) ?? [];
@@ -20,13 +23,16 @@ export function pathInId(workloads: Workloads, id: string): string | undefined {
   return name === undefined ? undefined : `/${name.replaceAll("_", "/")}`;
 }
 
-/** A task of the framework `owner`. */
+/** Returns the ACL object for a task of the framework `owner`. */
 export function taskSubject(owner: Subject, taskId: string): Subject {
   const path = owner.workloads === undefined ? undefined : pathInId(owner.workloads, taskId);
   return path === undefined ? owner : { ...owner, path };
 }
 
-/** A command task's executor has the task's id. A pod's is `instance-ID`, and only its id lacks a container's suffix. */
+/**
+ * A command task's executor has the task's id. A pod's executor has the id `instance-ID`, which, unlike the pod's task
+ * ids, has no container suffix.
+ */
 export function executorSubject(owner: Subject, executorId: string): Subject {
   const isOfPod = /^instance-.*-[0-9a-f]{12}$/.test(executorId);
   return taskSubject(owner, isOfPod ? executorId.slice("instance-".length) : executorId);

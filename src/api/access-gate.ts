@@ -1,4 +1,4 @@
-// The gate of a master that knows its callers: by the rules of src/access, in the words of HTTP.
+// The gate of a secured master: applies the authenticator and authorizer of src/access to HTTP requests.
 import type { IncomingMessage } from "node:http";
 import type { Acls } from "../access/acls.ts";
 import { type Admission, admit, type Denial, denialOf } from "../access/gate.ts";
@@ -11,13 +11,13 @@ import type { Gate, Identified } from "./entrance.ts";
 import { type Reply, text } from "./http/reply.ts";
 import { routeOf, rowOf } from "./paths/routes.ts";
 
-/** As Mesos parts a master's requests, and agents that come to register. */
+/** Mesos' HTTP authentication realms, plus one for registering agents. */
 export type Realm = "readonly" | "readwrite" | "frameworks" | "agents";
 
 export interface AccessRules {
   readonly register: Register;
   acls(): Acls | null;
-  /** Whether whoever comes has to say who it is. */
+  /** Whether each realm requires authentication. */
   readonly asks: Readonly<Record<Realm, boolean>>;
 }
 
@@ -57,10 +57,13 @@ export function accessGate({ register, acls, asks }: AccessRules): Gate {
 const NOBODY_KNOWN: Admission = { isAdmitted: true, caller: null };
 const TICKET: Admission = {
   isAdmitted: false,
-  denial: { status: 401, text: "This is a ticket for agents: masters do nothing for it" },
+  denial: { status: 401, text: "This token is a ticket for agents; masters do not accept it" },
 };
 
-/** An agent that is shown a ticket asks whose it is; so do those of older versions, which do not say who asks. */
+/**
+ * A ticket is valid at a master only for `whoami`, which agents call to identify its holder. Older agents do not send
+ * their own id with that request.
+ */
 function isMisused(admission: Admission, { url = "/", method = "GET", headers }: IncomingMessage): boolean {
   const onlyAt = admission.isAdmitted ? admission.caller?.onlyAt : undefined;
   if (onlyAt === undefined) return false;
@@ -89,7 +92,7 @@ function challenge(denial: Denial, realm: Realm): Reply {
   ]);
 }
 
-/** What reads that are open to everybody must not include, though a GET does it. */
+/** GET endpoints that must stay protected when read-only access is unauthenticated. */
 const NO_READS: ReadonlySet<PathName> = new Set([
   "ANY /logging/toggle",
   "GET /tepui/v1/tokens",
@@ -97,7 +100,7 @@ const NO_READS: ReadonlySet<PathName> = new Set([
   "GET /tepui/v1/stores",
 ]);
 
-/** By what is asked for, not by how: a POST that only reads is a read. */
+/** Chooses the realm by endpoint, not by HTTP method: a POST that only reads belongs to the read-only realm. */
 function realmOf({ url = "/", method = "GET" }: IncomingMessage): Realm {
   const route = routeOf(url)?.route;
   if (route === "scheduler") return "frameworks";

@@ -1,4 +1,4 @@
-// How this master presents itself: MasterInfo and VersionInfo.
+// Builds the MasterInfo and VersionInfo that this master advertises.
 import { MESOS_VERSION, versionInfoOf } from "../contract/api-version.ts";
 import type { MasterInfo, VersionInfo } from "../contract/types.ts";
 import { addressText } from "../kernel/address.ts";

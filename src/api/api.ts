@@ -1,4 +1,5 @@
-// One master's HTTP side: a server, what stands behind its paths, and the way of effects to those who wait for them.
+// A master's HTTP server: routes requests to the endpoints and delivers effects to connected frameworks, agents and
+// subscribers.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
@@ -45,7 +46,7 @@ import type { Advertised, Api, ApiOptions } from "./types.ts";
 import { OpenPages } from "./ui/live.ts";
 import { SharedAnswers } from "./ui/shared-answers.ts";
 
-/** Nothing is listened on yet; the caller attaches the result to the master. */
+/** Creates the API without listening yet. The caller attaches the result to the master. */
 export function createApi(options: ApiOptions): Api {
   return new HttpApi(options);
 }
@@ -141,7 +142,7 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
-    this.context.tracer.debug("api takes calls", { term });
+    this.context.tracer.debug("api is accepting calls", { term });
   }
 
   onNotLeading(leader: MemberId | null): void {
@@ -225,7 +226,7 @@ class HttpApi implements Api {
     return server;
   }
 
-  /** Those of all members: their pages lead to one another. */
+  /** Includes the addresses of all members, because their web UIs link to each other. */
   private ownAddresses(): readonly string[] {
     const members = this.context.master.members().map(({ apiAddress }) => apiAddress);
     return [hostname(), this.advertised.host, ...members.filter((address) => address !== "")];
@@ -250,14 +251,17 @@ class HttpApi implements Api {
     });
   }
 
-  /** Its name is known only to the page that has launched it. */
+  /** The session id serves as the credential: only the browser tab that launched the session knows it. */
   private joinSession(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
     socket.on("error", () => socket.destroy());
     if (this.guard(request.headers) === null) this.context.sessions.join(request, socket, head);
     else refuseUpgrade(socket, "403 Forbidden");
   }
 
-  /** The name on the agent's certificate, also where it is known by a secret; null if it has none that holds. */
+  /**
+   * Returns the name on the agent's certificate, even if the agent authenticated with a secret. Null without a valid
+   * certificate.
+   */
   private holderOf({ socket }: IncomingMessage): string | null {
     const certificate = certificateOn(socket);
     if (certificate === null || this.context.master.state().revokedCertificates.has(certificate.id))
@@ -308,7 +312,7 @@ class HttpApi implements Api {
       .catch(failed);
   }
 
-  /** A fault of ours is a 500 with a line in the log, and the end of that request only. */
+  /** Logs an internal error and responds with 500. Only that request fails. */
   private failed(request: IncomingMessage, response: ServerResponse, error: unknown): void {
     this.context.tracer.error("request failed", { path: request.url, error: String(error) });
     if (response.headersSent) response.destroy();

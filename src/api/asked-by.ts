@@ -1,4 +1,4 @@
-// The master as a known caller has it: what is submitted says who asked.
+// Wraps the master so that every submitted command records the principal that requested it.
 import type { Caller } from "../contract/permissions.ts";
 import type { Master } from "../master/types.ts";
 import type { Command } from "../state/commands.ts";

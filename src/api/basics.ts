@@ -1,4 +1,4 @@
-// What an api is made of before anything is asked of it.
+// The dependencies that all parts of the API are built from.
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Random, Tracer } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
@@ -11,13 +11,13 @@ export interface ApiBasics {
   readonly tracer: Tracer;
   readonly limits: ApiLimits;
   readonly flags: Readonly<Record<string, string>>;
-  /** Wall time at which this api was made. */
+  /** The wall-clock time at which the API was created. */
   readonly startedAt: number;
-  /** What the master last said to its sink: false from the moment it loses leadership. */
+  /** The leadership that the master last reported to its sink. False as soon as it loses leadership. */
   isLeading(): boolean;
-  /** The HTTP Date of now. */
+  /** The current value of the HTTP Date header. */
   date(): string;
-  /** With the port that is really listened on. */
+  /** Includes the port that the server is actually bound to. */
   advertised(): Advertised;
   memberApiAddress(memberId: MemberId): string | null;
 }

@@ -1,4 +1,4 @@
-// What every part of the api needs, and the questions about leadership that all of them ask.
+// The context that every API handler receives, and the leadership checks that the handlers share.
 import type { Trust } from "../contract/cluster-request.ts";
 import type { FileShelf } from "../contract/file-shelf.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
@@ -24,38 +24,38 @@ import type { OpenPages } from "./ui/live.ts";
 import type { SharedAnswers } from "./ui/shared-answers.ts";
 
 export interface ApiContext extends ApiBasics {
-  /** Answers about the whole cluster. */
+  /** Serves cluster-wide list queries. */
   readonly reads: Reads;
-  /** What all who read from this master have not read yet. */
+  /** Tracks the unsent bytes of all clients. */
   readonly backlog: Backlog;
   readonly metrics: MasterMetrics;
   readonly verbosity: Verbosity;
-  /** What is shown of this machine's files: the master's log, if that goes to a file. */
+  /** The files that the files API serves: the master's log, if it is written to a file. */
   readonly files: FileShelf;
-  /** Path of that file; null if there is none. */
+  /** The path of the log file, or null. */
   readonly logFile: string | null;
-  /** Who may do what. */
+  /** Authenticates and authorizes requests. */
   readonly gate: Gate;
-  /** Why strangers may do as they like; null if they may not. */
+  /** Why unauthenticated clients have full access, or null if they do not. */
   readonly openness: string | null;
-  /** Certificates and tokens that end soon. */
+  /** Certificates and tokens that expire soon. */
   expiries(): readonly Expiry[];
   readonly ui: UiFiles;
-  /** Of pages, in containers. */
+  /** The web UI's terminal sessions in containers. */
   readonly sessions: Sessions;
   readonly tickets: Tickets;
-  /** With what agents and others are called for pages; null for plain HTTP. */
+  /** The TLS settings for requests that are proxied for the web UI. Null for plain HTTP. */
   trust(): Trust | null;
-  /** Null where nobody reads the past. */
+  /** Null if this master does not serve history. */
   readonly history: { readonly answers: SharedAnswers; readonly pages: OpenPages } | null;
-  /** Where people sign in; null where they do not. */
+  /** The single sign-on provider, or null if none is configured. */
   readonly signIn: SignInPlace | null;
-  /** Null where certificates come from elsewhere. */
+  /** Null if an external CA issues the certificates. */
   readonly signer: CertificateSigner | null;
-  /** Null where there is no key for secrets. */
+  /** Null if no encryption key for secrets is configured. */
   readonly secrets: SecretBox | null;
   readonly watchers: StoreWatchers;
-  /** Null where nobody counts calls. */
+  /** Null if calls are not measured. */
   readonly watch: CallWatch | null;
 }
 
@@ -63,7 +63,10 @@ export function newStreamId(context: ApiBasics): StreamId {
   return asId<StreamId>(uuidFrom(context.random));
 }
 
-/** Null if this master leads and takes commands; otherwise what to answer instead, which comes before any other check. */
+/**
+ * Returns null if this master is the leader and ready for commands, otherwise the redirect or error to send. This check
+ * precedes all others.
+ */
 export function refusalUnlessLeading(context: ApiBasics, path: string): Reply | null {
   if (context.isLeading()) return null;
   const { role, ready, leader, self } = context.master.status();
@@ -71,13 +74,13 @@ export function refusalUnlessLeading(context: ApiBasics, path: string): Reply | 
   return redirectTo(context, leader === self ? null : leader, path);
 }
 
-/** @param path with its query; "" for the place itself */
+/** @param path includes the query string; "" for the root */
 export function redirectTo(context: ApiBasics, leader: MemberId | null, path: string): Reply {
   const address = leader === null ? null : context.memberApiAddress(leader);
   return address === null ? text(503, "No leader elected") : redirect(`//${address}${path}`);
 }
 
-/** A reply out of what was built from the state: given if that was confirmed, like every other read. */
+/** Replies with a built response if its read was confirmed. */
 export async function ifConfirmed<Made>(
   context: ApiContext,
   built: Built<Made> | null,
@@ -92,15 +95,19 @@ export function unconfirmed(context: ApiBasics, path: string): Reply {
 }
 
 /**
- * A reply that rests on the live state, refusals among them: it is given once all of that state is committed and this
- * master is confirmed to lead. A leader that is one no more would tell of what was never committed, or deny what another
- * has committed since. @param path with its query, for redirects
+ * Holds back a reply that depends on the live state, including a rejection, until that state is committed and
+ * leadership is confirmed. Otherwise a deposed leader could report uncommitted changes, or miss changes that the new
+ * leader has committed.
+ * @param path includes the query string, for redirects
  */
 export async function confirmed(context: ApiBasics, reply: Reply, path: string): Promise<Reply> {
   return (await context.master.confirmRead()) ? reply : unconfirmed(context, path);
 }
 
-/** Answers a command's outcome. @param done the reply to a command that was carried out */
+/**
+ * Converts a command's outcome to a reply.
+ * @param done the reply on success
+ */
 export async function replyToOutcome(
   context: ApiBasics,
   outcome: Outcome,
@@ -117,7 +124,7 @@ export async function replyToOutcome(
     case "overloaded":
       return text(503, "Too many calls are waiting to be committed");
     case "unknown":
-      return text(503, "Leadership was lost before the call was committed: it may take effect or not");
+      return text(503, "Leadership was lost before the call was committed: it may or may not take effect");
   }
 }
 

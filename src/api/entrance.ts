@@ -1,5 +1,5 @@
-// The one place that every request passes before its handler: who makes it, whether they may, and whoever counts calls. What
-// is checked, and how, is the business of whom the master was given for it; without one everybody may do everything.
+// The check that every request passes before its handler. Authentication and authorization are delegated to the
+// injected gate. Without a gate, every request is allowed.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Acls } from "../access/acls.ts";
 import type { Row } from "../contract/call-rows.ts";
@@ -7,27 +7,33 @@ import type { Caller, Need, Permission, Subject, Verdict } from "../contract/per
 import { ok, type Result } from "../kernel/result.ts";
 import type { Reply } from "./http/reply.ts";
 
-/** A caller, null for one who shows nothing, or what to answer to bad credentials and to nobody. */
+/** The principal, null for an anonymous client, or the error response if authentication failed. */
 export type Identified = Result<Caller | null, Reply>;
 
-/** Decides about callers and permissions. */
+/** Authenticates clients and authorizes their requests. */
 export interface Gate {
-  /** Whoever changes something has to say who it is. */
+  /** Whether writes require authentication. */
   readonly isClosed: boolean;
-  /** Before the body is read. @param isOpen what is asked for is there for everybody */
+  /**
+   * Runs before the body is read.
+   * @param isPublic whether the endpoint needs no authentication
+   */
   identify(request: IncomingMessage, isOpen: boolean): Identified | Promise<Identified>;
-  /** What to answer to a caller that lacks one of these; null if none is missing. */
+  /** Returns the error response if any request is not authorized, otherwise null. */
   refusal(caller: Caller | null, needs: readonly Need[]): Reply | null;
-  /** Whether a list may show something to the caller. */
+  /** Whether a list may include the object for this principal. */
   sees(caller: Caller | null, need: Need): boolean;
-  /** Whether there is nothing that it may not show. */
+  /** Whether the principal has the permission on every object. */
   seesAll(caller: Caller | null, permission: Permission): boolean;
   verdict(caller: Caller | null, need: Need): Verdict;
-  /** By which `sees` goes, for another thread; null where there are none. */
+  /** The ACLs that `canView` applies, for use by another thread. Null if none are configured. */
   acls(): Acls | null;
 }
 
-/** Told of a call when its handler gets it. @param name such as `ACCEPT` or `GET /weights` */
+/**
+ * Called when a call reaches its handler.
+ * @param name such as `ACCEPT` or `GET /weights`
+ */
 export type CallWatch = (
   api: "scheduler" | "operator" | "path",
   name: string,
@@ -42,11 +48,14 @@ export const OPEN_GATE: Gate = {
   refusal: () => null,
   sees: () => true,
   seesAll: () => true,
-  verdict: () => ({ isAllowed: true, reason: "nobody is asked who they are" }),
+  verdict: () => ({ isAllowed: true, reason: "authentication is disabled" }),
   acls: () => null,
 };
 
-/** At once, unless the gate takes its time: calls come by the ten thousand a second. */
+/**
+ * Calls `onIdentity` synchronously unless the gate returns a promise, because this runs tens of thousands of times per
+ * second.
+ */
 export function whenIdentified(
   gate: Gate,
   request: IncomingMessage,
@@ -67,7 +76,7 @@ export function whenIdentified(
 
 const NONE: readonly Need[] = [];
 
-/** The permissions of a row for whatever the call touches: for rows that need no finer question. */
+/** Requests a call's permissions on all objects, for calls that need no per-object check. */
 export function wholeNeeds({ needs, hides }: Row, path?: string): readonly Need[] {
   if (hides === true || needs.length === 0) return NONE;
   return needs.map((permission) => ({
@@ -76,7 +85,7 @@ export function wholeNeeds({ needs, hides }: Row, path?: string): readonly Need[
   }));
 }
 
-/** The same for one object. */
+/** Requests a call's permissions on one object. */
 export function needsOf({ needs }: Row, subject: Subject): readonly Need[] {
   return needs.map((permission) => ({ permission, subject }));
 }

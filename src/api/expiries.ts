@@ -1,21 +1,24 @@
-// What callers are known by and will not be known by for long: said before somebody is locked out.
+// Finds tokens and certificates that expire soon, so that operators are warned before a client is locked out.
 import type { ClusterState } from "../state/model.ts";
 import { EXPIRY_WARNING_MS, LOGIN_MS } from "./limits.ts";
 
 export interface Expiry {
   /** `token`, `certificate`, or the flag that names the file. */
   readonly what: string;
-  /** Whose it is, or the file's path. */
+  /** The holder's name, or the file's path. */
   readonly name: string;
-  /** Wall time, ms. */
+  /** The expiry time, in wall-clock milliseconds. */
   readonly at: number;
 }
 
-/** Of its life, which may be short by intent: what is renewed in time is never said to end. */
+/**
+ * Warn only in this last fraction of the lifetime, so that short-lived credentials that are renewed in time never cause
+ * a warning.
+ */
 const LAST_PART = 1 / 3;
 
 interface Lived extends Expiry {
-  /** Wall time, ms. */
+  /** The start of the lifetime, in wall-clock milliseconds. */
   readonly since: number;
 }
 
@@ -23,7 +26,7 @@ export function isSoon({ at, since }: Pick<Lived, "at" | "since">, wallMs: numbe
   return at - wallMs < Math.min(EXPIRY_WARNING_MS, (at - since) * LAST_PART);
 }
 
-/** @param nowMs on the cluster's clock, by which tokens end */
+/** @param nowMs the cluster's clock, which token expiry is measured on */
 export function expiriesOfCallers(state: ClusterState, nowMs: number, wallMs: number): readonly Expiry[] {
   const all = [...tokenExpiries(state, nowMs, wallMs), ...certificateExpiries(state)];
   return all
@@ -31,7 +34,7 @@ export function expiriesOfCallers(state: ClusterState, nowMs: number, wallMs: nu
     .map(({ since: _since, ...expiry }) => expiry);
 }
 
-/** A login or an invitation is meant to end; what lasts longer has been forgotten by somebody, perhaps. */
+/** Skips logins and invitations, which are meant to expire. A longer-lived token may have been forgotten. */
 function tokenExpiries({ tokens }: ClusterState, nowMs: number, wallMs: number): readonly Lived[] {
   return [...tokens.values()].flatMap(({ id, principal, createdAt, expiry }) => {
     if (expiry === null) return [];
@@ -42,10 +45,10 @@ function tokenExpiries({ tokens }: ClusterState, nowMs: number, wallMs: number):
   });
 }
 
-/** Between the cluster's clock and a wall clock that somebody has set. */
+/** The tolerated skew between the cluster's clock and the wall clock. */
 const CLOCKS_DIFFER_MS = 24 * 60 * 60 * 1_000;
 
-/** Of each name the one that holds longest: renewed ones leave the others behind. */
+/** Considers only the latest-expiring certificate of each name, because renewal supersedes the others. */
 function certificateExpiries({ certificates }: ClusterState): readonly Lived[] {
   const newest = new Map<string, Lived>();
   for (const { name, expiresAt: at, seenAt: since } of certificates.values())

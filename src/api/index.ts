@@ -1,4 +1,4 @@
-// The api: what the composition root and the simulator use of it.
+// The parts of the API that the composition root and the simulator use.
 
 export { accessGate } from "./access-gate.ts";
 export { createApi } from "./api.ts";

@@ -1,4 +1,4 @@
-// A gate behind which callers wait where they call more often than they may.
+// Wraps a gate so that calls above a principal's rate limit are delayed or rejected.
 import type { Pacer } from "../access/rates.ts";
 import type { Clock } from "../kernel/ports.ts";
 import { err } from "../kernel/result.ts";
@@ -7,7 +7,7 @@ import { text } from "./http/reply.ts";
 
 const TOO_MANY = text(
   429,
-  "This principal makes more calls than --rate-limits allows, and too many of them wait already",
+  "This principal has exceeded its rate limit (--rate-limits), and too many of its calls are already queued",
   ["Retry-After", "1"],
 );
 

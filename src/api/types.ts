@@ -1,4 +1,4 @@
-// What the api offers to the composition root, and what it wants of it.
+// The interfaces between the API and the composition root.
 import type { NamesContact } from "../contract/agent-protocol.ts";
 import type { Trust } from "../contract/cluster-request.ts";
 import type { Pieces } from "../contract/composed.ts";
@@ -17,21 +17,27 @@ import type { Expiry } from "./expiries.ts";
 import type { Watched } from "./metrics/gathered.ts";
 import type { SecretBox } from "./store/secrets.ts";
 
-/** Signs certificates of agents. */
+/** Signs the certificates of agents. */
 export interface CertificateSigner {
-  /** Its own certificate as it is now, PEM. */
+  /** Returns the current CA certificate in PEM. */
   authority(): string;
-  /** @param from the address that the request came from @returns PEM, or why not */
+  /**
+   * @param from the client's address
+   * @returns the certificate in PEM, or an error message
+   */
   sign(wanted: WantedCertificate, from: string): Promise<Result<string, string>>;
 }
 
-/** Answers about any moment of the log. */
+/** Serves queries about any log position. */
 export interface PastReader {
-  /** @param over nobody waits for the answer any more: if it has not been begun, it is an error */
+  /** @param signal aborts the query with an error if it has not started yet */
   ask(question: PastQuestion, over?: AbortSignal): Promise<PastAnswer>;
-  /** Answers to what is asked now know at least this entry. */
+  /** The log index that the response to a query made now includes at least. */
   asOf(): number;
-  /** Tells what is new, until the returned function is called. @param onEnd nothing is told any more: to follow anew may help */
+  /**
+   * Reports changes until the returned function is called.
+   * @param onEnd called when the changes stop; following again may succeed
+   */
   follow(listener: (news: object) => void, onEnd: () => void): () => void;
 }
 
@@ -41,65 +47,80 @@ export interface PastQuestion {
 }
 
 export interface PastAnswer {
-  /** Of HTTP. */
+  /** The HTTP status code. */
   readonly status: number;
-  /** JSON with status 200; else a text that says what is wrong. */
+  /** JSON if the status is 200, otherwise an error message. */
   readonly body: string;
 }
 
-/** A thread beside this one that follows the log and has its state: its answers cost this one hardly anything. */
+/** The read replica: a thread that follows the log and builds list responses at almost no cost to the main thread. */
 export interface ListReader {
-  /** Null if it cannot say now. @param feed gets the operators' events that follow that answer */
+  /**
+   * Returns null if the replica cannot respond now.
+   * @param feed receives the operator events that follow the response
+   */
   list(asked: AskedList, feed?: Feed): Promise<Pieces | null>;
-  /** What it has compressed of a piece of such an answer. */
+  /** Returns the compressed form of a piece of such a response, if the replica has produced it. */
   packed?(piece: Uint8Array): Packed | undefined;
 }
 
-/** Where operators' events go, in the format of the answer that they follow; the first may come before it. */
+/**
+ * Receives operator events in the format of the response that they follow. The first events may arrive before that
+ * response.
+ */
 export interface Feed {
-  /** It is to go on whoever leads, which no other thread can see to: so there is time for the answer. */
+  /**
+   * Whether the stream must continue across leader changes. Only the replica can provide that, so the request waits
+   * longer for it.
+   */
   readonly isLasting: boolean;
-  /** Nobody wants them any more. */
+  /** Aborted when the subscriber is gone. */
   readonly over: AbortSignal;
-  /** @param chunks records in HTTP chunks, which other feeds may get too */
+  /** @param chunks records encoded as HTTP chunks, possibly shared with other feeds */
   send(chunks: Uint8Array): void;
-  /** No more will come. */
+  /** Called when no more events will follow. */
   end(): void;
 }
 
-/** Data only. */
+/** A request to the read replica. Plain data, because it is sent to another thread. */
 export interface AskedList {
   readonly question: ListQuestion;
-  /** The answer has to know at least this entry. */
+  /** The response must include at least this log entry. */
   readonly asOf: LogIndex;
   readonly own: OwnFacts;
-  /** What these may not see is left out; null for one who may see everything. */
+  /** Null if the client may view everything. */
   readonly eyes: Eyes | null;
-  /** Who leads, where this master follows: nobody else here can answer, so there is time. Null where it leads. */
+  /**
+   * The leader's details if this master is a follower, otherwise null. A follower has no fallback, so the request waits
+   * longer.
+   */
   readonly leader: OwnFacts["advertised"] | null;
-  /** Its pieces are wanted compressed, too. */
+  /** Whether the pieces should also be compressed. */
   readonly isPacked: boolean;
 }
 
-/** What answers say of the master itself. */
+/** The details of this master that responses include. */
 export interface OwnFacts {
   readonly advertised: Omit<Advertised, "names">;
-  /** Wall time. */
+  /** Wall-clock time. */
   readonly startedAt: number;
   readonly flags: Readonly<Record<string, string>>;
 }
 
-/** Null for what there is not. @param path below `/ui` */
+/**
+ * Returns null if there is no such file.
+ * @param path the path below `/ui`
+ */
 export type UiFiles = (path: string) => Promise<UiFile | null>;
 
 export interface UiFile {
   readonly type: string;
   readonly bytes: Uint8Array;
-  /** Another content has another name. */
+  /** Whether the file's name changes with its content, so that it can be cached forever. */
   readonly isLasting: boolean;
 }
 
-/** An OpenID Connect provider, and what it calls this cluster. */
+/** An OpenID Connect provider, and this cluster's client id there. */
 export interface SignInPlace {
   readonly issuer: string;
   readonly clientId: string;
@@ -109,7 +130,7 @@ export interface WantedCertificate {
   /** PKCS #10, PEM. */
   readonly request: string;
   readonly name: string;
-  /** DNS names and IP addresses by which it is to be called. */
+  /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
 }
 
@@ -121,49 +142,52 @@ export interface ApiOptions {
   readonly advertised: Advertised;
   /** `host:port` of a member's API, or null if there is no such member. */
   memberApiAddress(memberId: MemberId): string | null;
-  /** What GET_FLAGS and /state show: name and value of every setting. */
+  /** The name and value of every setting, for GET_FLAGS and /state. */
   readonly flags?: Readonly<Record<string, string>>;
-  /** Hosts under which browsers may come, and whose pages may call, beside the members' own: `--allowed-hosts`. */
+  /** `--allowed-hosts`: the hosts and origins that browsers may use in addition to the members' own. */
   readonly allowedHosts?: readonly AllowedHost[];
-  /** Answer `?jsonp=`: then every page can read what it is given. */
+  /** Enables `?jsonp=`, which lets any website read the responses. */
   readonly allowJsonp?: boolean;
-  /** Without it the log says always as much. */
+  /** Without it, the log level cannot be changed at run time. */
   readonly verbosity?: Verbosity;
-  /** Path of the file that the master's log lines go to; null, or left out, if there is none. */
+  /** The path of the master's log file, if it has one. */
   readonly logFile?: string | null;
-  /** Who may do what; everybody everything if left out. */
+  /** Authenticates and authorizes requests. Without it, every request is allowed. */
   readonly gate?: Gate;
   readonly watch?: CallWatch;
-  /** What looks after the main thread, and the folder of the log: for metrics. */
+  /** For metrics: the main thread's monitor and the directory of the log. */
   readonly watched?: Watched;
   readonly dataFolder?: string;
-  /** Why strangers may do as they like, and how to end it; null, or left out, if they may not. */
+  /** Why unauthenticated clients have full access and how to fix that. Null or absent if they do not. */
   readonly openness?: string | null;
-  /** Certificates and tokens that end soon. */
+  /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
-  /** Plain HTTP if left out. */
+  /** Without it, the server uses plain HTTP. */
   readonly tls?: TlsPort;
-  /** By what this master knows agents, services and other masters, for its pages: never its own certificate. Plain HTTP if left out. */
+  /**
+   * How the proxy verifies agents, services and other masters. Never includes this master's own certificate. Without
+   * it, the proxy uses plain HTTP.
+   */
   readonly trust?: () => Trust;
-  /** Pages for people; none if left out. */
+  /** The web UI's files. Without it, no web UI is served. */
   readonly ui?: UiFiles;
-  /** Who answers about the past; nobody if left out. */
+  /** Serves history queries. Without it, they get a 501. */
   readonly history?: PastReader;
-  /** Who builds long lists; this thread itself if left out. */
+  /** Builds long lists. Without it, the main thread builds them. */
   readonly lists?: ListReader;
-  /** Where people sign in; left out where they do not. */
+  /** The single sign-on provider, if any. */
   readonly signIn?: SignInPlace;
-  /** Left out where certificates come from elsewhere. */
+  /** Absent if an external CA issues the certificates. */
   readonly signer?: CertificateSigner;
-  /** Without it stores take no secrets. */
+  /** Without it, stores reject secret values. */
   readonly secrets?: SecretBox;
-  /** How often this master has ended itself before, by cause. */
+  /** How often this master has exited on a fatal error, by cause. */
   readonly failures?: Readonly<Record<string, number>>;
   /** For tests. */
   readonly limits?: Partial<ApiLimits>;
 }
 
-/** The bounds of limits.ts that a test may want smaller. */
+/** The limits from limits.ts that tests can lower. */
 export interface ApiLimits {
   readonly streamUnsentBytesMax: number;
   readonly requestBodyBytesMax: number;
@@ -174,13 +198,13 @@ export interface ApiLimits {
 
 /** How this master presents itself (MasterInfo, VersionInfo). */
 export interface Advertised {
-  /** Unique to this run of this master. */
+  /** Unique to this process. */
   readonly id: string;
-  /** Name or address that clients reach. */
+  /** The name or address that clients connect to. */
   readonly host: string;
-  /** IPv4 or IPv6 address; if left out, `host` when it is one. */
+  /** An IPv4 or IPv6 address. Defaults to `host` if that is an address. */
   readonly ip?: string;
-  /** Replaced by the port that is listened on when 0. */
+  /** 0 is replaced by the port that the server binds to. */
   readonly port: number;
   /** Tepui's own version, such as `0.1.0`. */
   readonly version: string;
@@ -191,15 +215,15 @@ export interface Advertised {
     readonly gitSha: string;
   };
   readonly domain?: { readonly region: string; readonly zone: string };
-  /** Who answers for the names of tasks, as agents are told; left out if this master does not. */
+  /** The DNS server that agents are told to use for task names. Absent if this master does not serve DNS. */
   readonly names?: () => NamesContact;
 }
 
-/** The HTTP side of one master. It is the sink of the master's effects: attach it before the master starts. */
+/** A master's HTTP server. It is the sink of the master's effects, so attach it before the master starts. */
 export interface Api extends EffectSink {
-  /** Begins to take requests; port 0 takes a free one. Rejects if the port is taken. */
+  /** Starts accepting requests. Port 0 picks a free port. Rejects if the port is in use. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
-  /** The agents' side for any transport that carries frames; HTTP upgrades end here too. */
+  /** Accepts an agent's connection over any transport that carries frames, including HTTP upgrades. */
   acceptAgent(connection: Connection): ConnectionHandler;
   /** Ends every stream and connection and stops listening. */
   close(): Promise<void>;

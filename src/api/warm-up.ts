@@ -1,6 +1,6 @@
-// What a leader does for every job, done beforehand with a cluster that nobody sees: launches, from a framework's call to
-// the message to the agent. V8 compiles what has run often; without this the first ACCEPT of a thousand tasks that a new
-// leader gets takes three times as long as any later one, and everything else waits for it.
+// Warms up V8's JIT by running launches on a throwaway cluster state, from the scheduler call to the message for the
+// agent. Without this, a new leader's first ACCEPT of a thousand tasks takes three times as long as later ones and
+// blocks everything else.
 import { Packr } from "msgpackr";
 import { parse } from "../allocator/index.ts";
 import { messageTypes } from "../contract/message-types.ts";
@@ -41,7 +41,7 @@ const CONTEXT: Context = {
 };
 const ROOM = "cpus:1000000;mem:1000000000";
 
-/** A call at a time, with rests. */
+/** Runs one call at a time, with pauses in between. */
 export function warmUp(clock: Clock): void {
   const practice = new WarmUp();
   const step = (calls: number): void => {
@@ -98,7 +98,10 @@ export class WarmUp {
     });
   }
 
-  /** @param round tells its tasks from those of others @returns how many tasks there are now */
+  /**
+   * @param round makes the task ids unique
+   * @returns the total number of tasks
+   */
   launch(round: number): number {
     this.#carryOut({ kind: "allocate" });
     for (const { id, frameworkId, agentId } of this.#state.offers.values()) {

@@ -1,4 +1,4 @@
-// A status on its way into the cluster is not larger than the log takes.
+// Truncates task statuses that are too large for the replicated log.
 import { decodeStatus, type EncodedStatus, encodeStatus } from "../../contract/encoded-status.ts";
 import type { TaskStatus } from "../../contract/types.ts";
 import { STATUS_BYTES_MAX, STATUS_TEXT_CHARACTERS_MAX } from "../limits.ts";
@@ -11,7 +11,7 @@ function isTooLarge({ bytes, data }: EncodedStatus): boolean {
   return bytes.length + (data?.length ?? 0) > STATUS_BYTES_MAX;
 }
 
-/** Without what makes it large; of one that is still too large only what says how the task is. */
+/** Drops the large optional fields. If the status is still too large, only the essential fields remain. */
 function cutStatus(status: EncodedStatus): EncodedStatus {
   const decoded = decodeStatus(status);
   if (!decoded.ok) return { ...status, data: null };

@@ -1,21 +1,21 @@
-// Frames on a byte stream: a length of four bytes, big-endian, then that many bytes. Knows no message and no socket;
-// agents' connections and the masters' own speak it.
+// Length-prefixed framing: a four-byte big-endian length, then that many bytes. Used for connections from agents and
+// between masters.
 
 const LENGTH_BYTES = 4;
 
-/** What goes before the frame. */
+/** Returns the length prefix for a frame. */
 export function frameLength(frame: Uint8Array): Uint8Array {
   const length = Buffer.allocUnsafe(LENGTH_BYTES);
   length.writeUInt32BE(frame.byteLength, 0);
   return length;
 }
 
-/** The frame with its length before it, in one piece of memory. */
+/** Returns the length prefix and the frame in one buffer. */
 export function encodeFrame(frame: Uint8Array): Uint8Array {
   return encodeFrames([frame]);
 }
 
-/** All frames, each with its length before it, in one piece of memory. */
+/** Returns all frames, each with its length prefix, in one buffer. */
 export function encodeFrames(frames: readonly Uint8Array[]): Uint8Array {
   let size = LENGTH_BYTES * frames.length;
   for (const { byteLength } of frames) size += byteLength;
@@ -30,9 +30,9 @@ export function encodeFrames(frames: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Cuts a stream of bytes into frames, which may share the bytes' memory. The function it gives answers false when a
- * frame is too long: nothing more is to be given to it.
- * @param bytesMax of one frame; a function is asked at each
+ * Splits a byte stream into frames, which may share memory with the input. The returned function returns false when a
+ * frame is too long, and must not be called again after that.
+ * @param bytesMax the size limit of one frame; a function is evaluated for each frame
  */
 export function frameReader(
   bytesMax: number | (() => number),

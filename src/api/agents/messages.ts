@@ -1,5 +1,5 @@
-// Frames of the agent protocol (src/contract/agent-protocol.ts): packed and unpacked, and checked before anything reads
-// them. What the cluster says to an agent is put into the protocol's words here.
+// Decodes and validates frames of the agent protocol, and converts the cluster's messages for agents into that
+// protocol.
 import { Unpackr } from "msgpackr";
 import type { DrainOrder, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
@@ -19,15 +19,15 @@ type RunGroupMessage = Extract<AgentMessage, { readonly kind: "run-group" }>;
 
 type Plain = { readonly [field: string]: unknown };
 
-/** What agents send, statuses in the form in which they are carried on. */
+/** A message from an agent, with its statuses still in encoded form. */
 export type AgentReport =
   | Exclude<FromAgent, { readonly kind: "status" | "statuses" }>
   | { readonly kind: "statuses"; readonly reports: readonly ReceivedReport[] };
 
-/** Bytes are copied: a message that waits must not hold on to the socket's memory. */
+/** Copies buffers, so that a queued message does not retain the socket's memory. */
 const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
 
-/** The message in the frame, or null if it is none that an agent sends. */
+/** Returns null if the frame is not a valid message from an agent. */
 export function messageOfFrame(frame: Uint8Array): AgentReport | null {
   if (isReportsFrame(frame)) return reportsOfFrame(frame);
   const value = unpacked(frame);
@@ -35,7 +35,7 @@ export function messageOfFrame(frame: Uint8Array): AgentReport | null {
   return value.kind === "register" ? registerOf(value) : value;
 }
 
-/** Its AgentInfo read by the schema: whatever the frame holds, it has the types that it should have. */
+/** Round-trips the AgentInfo through its schema, which guarantees the field types whatever the frame contained. */
 function registerOf(frame: RegisterAgent): RegisterAgent | null {
   try {
     const type = messageTypes.AgentInfo;
@@ -52,7 +52,7 @@ function reportsOfFrame(frame: Uint8Array): AgentReport | null {
   return { kind: "statuses", reports };
 }
 
-/** The protocol's form of what the cluster tells an agent. */
+/** Converts a message from the cluster to its agent protocol form. */
 export function agentMessage(message: AgentMessage): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
   if (message.kind === "drain") return { kind: "drain", order: drainOrder(message.config) };
@@ -112,7 +112,7 @@ export function drainOrder(config: DrainConfig | null): DrainOrder | null {
   return maxGraceNanos === null ? { markGone } : { maxGracePeriod: { nanoseconds: maxGraceNanos }, markGone };
 }
 
-/** With its id. */
+/** Returns the FrameworkInfo with its id filled in. */
 export function frameworkInfo({
   framework,
   frameworkId,

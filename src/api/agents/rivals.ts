@@ -1,9 +1,9 @@
-// Two agents with one id: a work folder was copied, or an agent was started anew and its old connection has not ended yet.
-// Only an agent that is there answers, so it is asked; until that is clear the newcomer has to come again.
+// Detects two agents with the same id: a work directory was copied, or an agent restarted before its old connection
+// closed. The master pings the old connection, and the new agent must retry until the result is known.
 import type { Millis } from "../../kernel/ids.ts";
 import { AGENT_RIVAL_MS_MAX } from "../limits.ts";
 
-/** Pings and pongs of one connection: pongs come in the order of their pings. */
+/** Counts the pings and pongs of one connection. Pongs arrive in the order of their pings. */
 export class Answers {
   private pings = 0;
   private pongs = 0;
@@ -18,7 +18,8 @@ export class Answers {
   }
 
   /**
-   * Whether the agent at this connection is there. @param ping sends one
+   * Reports whether the agent is alive (`there`), has a probe pending (`asked`) or missed the probe's timeout (`gone`).
+   * @param ping sends a ping
    */
   look(now: Millis, ping: () => void): "there" | "asked" | "gone" {
     const { question } = this;
@@ -30,7 +31,7 @@ export class Answers {
     const isLate = now - question.at >= AGENT_RIVAL_MS_MAX;
     if (this.pongs < question.ping) return isLate ? "gone" : "asked";
     this.question = null;
-    // An answer of long ago says nothing of now.
+    // An old pong does not prove that the agent is still alive.
     return isLate ? this.look(now, ping) : "there";
   }
 }

@@ -1,4 +1,4 @@
-// Tasks that an agent is to run, gathered over a turn: those of one framework and role in one frame.
+// Batches the tasks sent to an agent in one event-loop tick. Tasks of the same framework and role share a frame.
 import { RUN_TASKS_BYTES_MAX, type ToAgent } from "../../contract/agent-protocol.ts";
 import type { EncodedMessage } from "../../kernel/encoded.ts";
 import { agentMessage, frameworkInfo, type RunMessage } from "./messages.ts";
@@ -11,8 +11,8 @@ export class RunGatherer {
   private bytes = 0;
 
   /**
-   * @param tasksMax that the agent takes in one frame; 0 if it takes one at a time
-   * @param send whatever else is sent must wait for `release`
+   * @param tasksMax the number of tasks that the agent accepts per frame; 0 if it does not support batches
+   * @param send writes a frame; call `flush` before sending any other frame, to preserve the order
    */
   constructor(tasksMax: number, send: (frame: ToAgent) => void) {
     this.tasksMax = tasksMax;
@@ -35,7 +35,7 @@ export class RunGatherer {
     this.bytes += task.length;
   }
 
-  /** Sends what has been gathered. */
+  /** Sends the current batch. */
   release(): void {
     const { first, tasks } = this;
     if (first === null) return;

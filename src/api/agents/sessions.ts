@@ -1,5 +1,5 @@
-// The leading master's side of the agents' connections, for any transport that carries frames: who is connected, pings,
-// reports in the order in which they came, messages to agents. Knows no socket.
+// The leader's side of agent connections: registration, pings, in-order submission of reports, and delivery of messages
+// to agents. Independent of the transport.
 import { Packr } from "msgpackr";
 import {
   PROTOCOL_VERSION,
@@ -37,23 +37,26 @@ interface Session {
   readonly connection: Connection;
   /** The name on the agent's certificate; null if it has none. */
   readonly holder: string | null;
-  /** `confirming` from the register frame until the agent's word that it still means it, `registering` until its commit. */
+  /**
+   * `confirming` lasts from the register frame until the agent responds to a ping. `registering` lasts until the
+   * registration is committed.
+   */
   phase: "connected" | "confirming" | "registering" | "registered" | "closed";
-  /** While confirming. */
+  /** The pending registration, in the `confirming` phase. */
   registration: RegisterCommand | null;
   agentId: AgentId | null;
   timer: Timer | null;
   pingsUnanswered: number;
   readonly answers: Answers;
-  /** Of the agent's process; null for an older one. */
+  /** Identifies the agent's process. Null for older agents. */
   instance: string | null;
-  /** The id that it had before and registers with. */
+  /** The id that a reregistering agent claims. */
   comesAs: AgentId | null;
   commandsInFlight: number;
-  /** Tasks to run that have not been sent. */
+  /** Batches the launches that have not been sent yet. */
   runs: RunGatherer | null;
   takesVolumes: boolean;
-  /** It wants to know of certificates that are revoked. */
+  /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
 }
 
@@ -63,7 +66,7 @@ export class AgentSessions {
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
-  /** Under ids that they have had before. */
+  /** Sessions whose reregistration is not committed yet, by the id that they claim. */
   private readonly registering = new Map<AgentId, Session>();
 
   constructor(context: ApiBasics & { readonly secrets?: SecretBox | null }) {
@@ -71,7 +74,10 @@ export class AgentSessions {
     this.secrets = context.secrets ?? null;
   }
 
-  /** Takes a connection that is open or about to be. @param holder the name on the certificate with which it came */
+  /**
+   * Accepts a connection that is open or opening.
+   * @param holder the name on the client certificate
+   */
   accept(connection: Connection, holder: string | null = null): ConnectionHandler {
     const session: Session = {
       id: uuidFrom(this.context.random),
@@ -92,7 +98,7 @@ export class AgentSessions {
     };
     this.byConnection.set(session.id, session);
     session.timer = this.context.clock.after(AGENT_REGISTER_TIMEOUT_MS, () =>
-      this.lookAgain(session, () => this.closeFor(session, "no register frame in time")),
+      this.lookAgain(session, () => this.closeFor(session, "timed out waiting for the register frame")),
     );
     return {
       onFrame: (frame) => this.receive(session, frame),
@@ -124,14 +130,14 @@ export class AgentSessions {
     }
     if (message.kind === "registered") this.bind(session, message);
     else if (message.kind === "shutdown") this.shutDown(session, message.message);
-    else this.closeFor(session, "the agent has connected anew");
+    else this.closeFor(session, "the agent opened a new connection");
   }
 
   deliverRevoked(certificate: string): void {
     for (const session of this.byAgent.values()) this.tellRevoked(session, [certificate]);
   }
 
-  /** This master leads no more: agents are told who does. */
+  /** Redirects all agents to the new leader after this master loses leadership. */
   redirectAll(leader: MemberId | null): void {
     for (const session of [...this.byConnection.values()]) this.redirectTo(session, leader);
   }
@@ -142,36 +148,38 @@ export class AgentSessions {
 
   private receive(session: Session, frame: Uint8Array): void {
     if (session.phase === "closed") return;
-    // A pong may be behind much else that an agent has to say.
+    // Any frame proves liveness, because a pong may be queued behind many other frames.
     session.pingsUnanswered = 0;
     const message = this.understood(session, () => messageOfFrame(frame));
     if (message === undefined) return;
-    if (message === null) this.closeFor(session, "a frame is no message of the agent protocol");
+    if (message === null) this.closeFor(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
     else if (message.kind === "pong") this.ponged(session);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
-    } else this.closeFor(session, `a ${message.kind} frame before the agent is registered`);
+    } else this.closeFor(session, `received a ${message.kind} frame before the agent registered`);
   }
 
-  /** What an agent's bytes mean is worked out by itself: a fault in that ends the agent's connection, never the master. */
+  /**
+   * Runs a decoder on data from an agent. An exception closes that agent's connection instead of crashing the master.
+   */
   private understood<Meaning>(session: Session, read: () => Meaning): Meaning | undefined {
     try {
       return read();
     } catch (error) {
       const { agentId, id } = session;
       const why = String(error);
-      this.context.tracer.error("agent frame not understood", { agentId, connectionId: id, why });
-      this.closeFor(session, `a frame could not be understood: ${why}`);
+      this.context.tracer.error("failed to decode agent frame", { agentId, connectionId: id, why });
+      this.closeFor(session, `failed to decode a frame: ${why}`);
       return undefined;
     }
   }
 
   private register(session: Session, frame: RegisterAgent): void {
-    if (session.phase !== "connected") this.closeFor(session, "a second register frame");
+    if (session.phase !== "connected") this.closeFor(session, "received a second register frame");
     else if (!this.context.isLeading()) this.redirectTo(session, this.context.master.status().leader);
     else if (frame.protocolVersion !== PROTOCOL_VERSION) {
-      this.turnAway(session, `protocol version ${frame.protocolVersion} is not spoken here`, {
+      this.turnAway(session, `protocol version ${frame.protocolVersion} is not supported`, {
         refused: true,
       });
     } else {
@@ -190,8 +198,8 @@ export class AgentSessions {
   }
 
   /**
-   * A registration says all that the agent has, and what it does not name counts as lost. One that was on its way when the
-   * agent gave up the connection, and that arrives after a newer one, must not count: so the agent is asked first.
+   * A registration lists all of the agent's tasks, and unlisted tasks are considered lost. A stale registration from an
+   * abandoned connection must therefore not be applied after a newer one, so the master first pings the agent.
    */
   private confirm(session: Session, command: RegisterCommand): void {
     session.phase = "confirming";
@@ -212,17 +220,20 @@ export class AgentSessions {
     if (!this.hasRival(session, registration.agentId)) this.submitRegister(session, registration);
   }
 
-  /** The agent that is registered stays it while it is there; the newcomer has been answered. */
+  /**
+   * Checks for another agent with the same id. The registered agent keeps the id while it is alive. If this returns
+   * true, the new agent has already been sent a response.
+   */
   private hasRival(session: Session, agentId: AgentId | null): boolean {
     const rival = agentId === null ? undefined : (this.byAgent.get(agentId) ?? this.registering.get(agentId));
     if (rival === undefined || (rival.instance !== null && rival.instance === session.instance)) return false;
     const sight = rival.answers.look(this.context.clock.monotonicMs(), () => this.askAnswer(rival));
     if (sight === "gone") {
-      this.closeFor(rival, "another process of the agent has come, and this one does not answer");
+      this.closeFor(rival, "another process registered with this agent's id, and this one does not respond");
       return false;
     }
     if (sight === "asked") this.redirectTo(session, null);
-    else this.turnAway(session, `Agent ${agentId} is connected already, by another process`, { twin: true });
+    else this.turnAway(session, `Agent ${agentId} is already connected from another process`, { twin: true });
     return true;
   }
 
@@ -243,21 +254,24 @@ export class AgentSessions {
     });
   }
 
-  /** A registration that is done has been bound by its effect. */
+  /** Handles failures only: a successful registration binds the session through its effect. */
   private afterRegister(session: Session, outcome: Outcome): void {
     if (outcome.kind === "done" || session.phase === "closed") return;
     if (outcome.kind === "rejected") this.refuse(session, outcome.rejection);
     else if (outcome.kind === "not-leader") this.redirectTo(session, outcome.leader);
-    else this.closeFor(session, `the registration came to nothing: ${outcome.kind}`);
+    else this.closeFor(session, `the registration failed: ${outcome.kind}`);
   }
 
-  /** Only an agent that the cluster has given up for good, and with it its tasks, is told to end them. */
+  /** Shuts the agent down, which kills its tasks, only if the cluster has removed it permanently. */
   private refuse(session: Session, { code, message }: Rejection): void {
     if (code === "agent-gone" || code === "machine-down") this.shutDown(session, message);
     else this.turnAway(session, message, code === "agent-not-admitted" ? {} : { refused: true });
   }
 
-  /** It keeps its tasks. @param how as in the `redirect` */
+  /**
+   * Rejects the agent but lets it keep its tasks.
+   * @param flags the flags of the `redirect` message
+   */
   private turnAway(session: Session, reason: string, how: { refused?: true; twin?: true }): void {
     this.context.tracer.warn("agent not admitted", { connectionId: session.id, reason });
     this.sendTo(session, { kind: "redirect", leader: null, reason, ...how });
@@ -269,7 +283,7 @@ export class AgentSessions {
     { agentId, drain }: Extract<ConnectionMessage, { readonly kind: "registered" }>,
   ): void {
     const older = this.byAgent.get(agentId);
-    if (older !== undefined && older !== session) this.closeFor(older, "the agent has connected anew");
+    if (older !== undefined && older !== session) this.closeFor(older, "the agent opened a new connection");
     session.phase = "registered";
     session.agentId = agentId;
     this.registering.delete(agentId);
@@ -310,25 +324,28 @@ export class AgentSessions {
     else this.closeFor(session, `${AGENT_PINGS_MISSED_MAX} pings without a pong`);
   }
 
-  /** What has come while this master was busy is read first. */
+  /** Delays a timeout briefly, so that frames that arrived while this master was busy are read first. */
   private lookAgain(session: Session, judge: () => void): void {
     session.timer = this.context.clock.after(AGENT_LAST_LOOK_MS, judge);
   }
 
-  /** Not waited for: reports are many, and the order of the calls is the order of the log. */
+  /**
+   * Submits a report without waiting for its commit. Reports are frequent, and the log preserves the order of
+   * submission.
+   */
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
     const now = this.context.clock.wallMs();
     const command = this.understood(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
     if (session.commandsInFlight >= AGENT_COMMANDS_IN_FLIGHT_MAX) {
-      this.closeFor(session, "too many reports wait to be committed");
+      this.closeFor(session, "too many reports are waiting to be committed");
       return;
     }
     session.commandsInFlight += 1;
     this.context.master.submitWithCallback(command, (outcome) => this.afterReport(session, command, outcome));
   }
 
-  /** What is not committed is sent again by the agent; a rejected report is of a task that nobody knows. */
+  /** The agent retries reports that were not committed. A rejected report concerns an unknown task. */
   private afterReport(session: Session, command: Command, outcome: Outcome): void {
     session.commandsInFlight -= 1;
     if (command.kind === "unregister-agent" && outcome.kind === "done") this.drop(session);
@@ -351,7 +368,7 @@ export class AgentSessions {
     if (session.phase === "closed") return;
     session.connection.send(this.packr.pack(message));
     if (session.connection.bufferedBytes() > AGENT_UNSENT_BYTES_MAX) {
-      this.closeFor(session, "the agent does not read");
+      this.closeFor(session, "the agent is not reading from its connection");
     }
   }
 
@@ -372,7 +389,7 @@ export class AgentSessions {
     this.ended(session, reason);
   }
 
-  /** The connection is over; if the agent was registered by it, the cluster is told. */
+  /** Cleans up a closed connection, and reports the disconnection if the agent was registered on it. */
   private ended(session: Session, reason: string): void {
     if (session.phase === "closed") return;
     const { agentId } = session;
@@ -381,7 +398,9 @@ export class AgentSessions {
     if (agentId !== null) this.reportGone(agentId, session.id);
   }
 
-  /** Closes without telling the cluster, which knows or does not care any more. */
+  /**
+   * Closes the connection without reporting a disconnection, for when the cluster already knows or no longer needs to.
+   */
   private drop(session: Session): void {
     session.connection.close();
     this.forget(session);

@@ -1,18 +1,17 @@
-// The Connection port on a socket that has been upgraded: both ends use it, the master's here and the agent's in
-// src/host/upgrade-network.ts.
+// Implements `Connection` on an upgraded socket. Both masters and agents use it.
 import type { Duplex } from "node:stream";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { InvariantError } from "../../kernel/assert.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { encodeFrames, frameReader } from "./frames.ts";
 
-/** A connection that is open. Its handler is set by `attach`, with whatever bytes came along with the upgrade. */
+/** An open connection. `attach` sets its handler and delivers any bytes that arrived with the upgrade. */
 export class SocketConnection implements Connection {
   private readonly socket: Duplex;
   private readonly read = frameReader(AGENT_FRAME_BYTES_MAX, (frame) => this.take(frame));
   private handler: ConnectionHandler | null = null;
   private closed = false;
-  /** Frames of this turn: together they are one write. */
+  /** The frames of the current event-loop tick, which are sent in one write. */
   private gathered: Uint8Array[] = [];
   private gatheredBytes = 0;
 
@@ -25,13 +24,13 @@ export class SocketConnection implements Connection {
     this.handler = handler;
     this.socket.on("data", (bytes: Uint8Array) => this.receive(bytes));
     this.socket.on("error", (error: Error) => this.broken(error.message));
-    this.socket.on("end", () => this.broken("closed by the other side"));
+    this.socket.on("end", () => this.broken("closed by the peer"));
     this.socket.on("close", () => this.broken("closed"));
     handler.onOpen?.();
     if (head.byteLength > 0) this.receive(head);
   }
 
-  /** Frames of one turn leave in one piece. What is in the frame must stay until the turn is over. */
+  /** Queues a frame until the end of the event-loop tick. The frame must not be modified before then. */
   send(frame: Uint8Array): void {
     if (this.closed) return;
     if (this.gathered.length === 0) process.nextTick(() => this.release());
@@ -43,7 +42,7 @@ export class SocketConnection implements Connection {
     return this.socket.writableLength + this.gatheredBytes;
   }
 
-  /** What was sent before is still delivered if the other side reads it in time. */
+  /** Closes gracefully: queued frames are still delivered if the peer reads them in time. */
   close(): void {
     if (this.closed) return;
     this.release();
@@ -51,7 +50,7 @@ export class SocketConnection implements Connection {
     this.socket.end(() => this.socket.destroy());
   }
 
-  /** Cuts the connection: nothing more is delivered. */
+  /** Closes immediately and discards queued frames. */
   destroy(): void {
     this.closed = true;
     this.socket.destroy();
@@ -65,17 +64,17 @@ export class SocketConnection implements Connection {
   }
 
   private receive(bytes: Uint8Array): void {
-    if (!this.closed && !this.read(bytes)) this.broken("a frame is larger than allowed");
+    if (!this.closed && !this.read(bytes)) this.broken("a frame exceeds the size limit");
   }
 
-  /** A frame that its reader chokes on costs this connection only. A broken invariant ends the process here as anywhere. */
+  /** An exception in the handler closes only this connection. A violated invariant still crashes the process. */
   private take(frame: Uint8Array): void {
     if (this.closed) return;
     try {
       this.handler?.onFrame(frame);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      this.broken(`a frame could not be taken in: ${String(error)}`);
+      this.broken(`failed to handle a frame: ${String(error)}`);
     }
   }
 

@@ -1,4 +1,4 @@
-// The HTTP upgrade by which an agent turns a request into a connection of frames.
+// The HTTP upgrade that turns an agent's request into a framed connection.
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
@@ -15,7 +15,7 @@ const SWITCHING = [
 
 const CHALLENGE = 'WWW-Authenticate: Basic realm="tepui-master-agents"\r\n';
 
-/** @param status such as `400 Bad Request` */
+/** @param status a status line such as `400 Bad Request` */
 export function refuseUpgrade(socket: Duplex, status: string): void {
   socket.on("error", () => socket.destroy());
   const challenge = status.startsWith("401") ? CHALLENGE : "";
@@ -23,13 +23,15 @@ export function refuseUpgrade(socket: Duplex, status: string): void {
   socket.end(answer, () => socket.destroy());
 }
 
-/** Whether a request with an `Upgrade` header asks for what only we speak. Any other header of that name is an offer. */
+/**
+ * Whether an upgrade request asks for the agent protocol. Any other `Upgrade` header is optional and can be ignored.
+ */
 export function isAgentConnection(request: IncomingMessage): boolean {
   const path = (request.url ?? "").split("?", 1)[0];
   return path === AGENT_CONNECTION_PATH && request.headers.upgrade === AGENT_CONNECTION_UPGRADE;
 }
 
-/** Answers the upgrade request of an agent. The connection, for the one who must close it. */
+/** Accepts an agent's upgrade request. The caller is responsible for closing the returned connection. */
 export function acceptUpgrade(
   socket: Duplex,
   head: Uint8Array,
@@ -42,9 +44,10 @@ export function acceptUpgrade(
 }
 
 /**
- * A server may ignore the header (RFC 9110, 7.8): Java's HttpClient offers HTTP/2 by it with every first request. Node before
- * 24.9 has no `shouldUpgradeCallback` and takes each such request out of HTTP; here it comes back in, without the header.
- * @param head what came after the headers
+ * Serves an upgrade request as plain HTTP, which RFC 9110, 7.8 permits. Java's HttpClient offers HTTP/2 this way on
+ * each first request. Node before 24.9 has no `shouldUpgradeCallback` and detaches the socket, so the request is
+ * replayed without the header.
+ * @param head the bytes after the headers
  */
 export function serveWithoutUpgrade(
   server: Server,

@@ -1,17 +1,18 @@
-// Answers about the whole cluster, built in slices with rests between them, so that commits and offers never wait long.
-// Each shows the cluster as it was when its building began. Who asks for the same before it begins gets the same one.
+// Builds cluster-wide responses in time slices with pauses in between, so that commits and offers are not delayed for
+// long. Each response reflects the state when its build started. Identical requests that arrive before then share one
+// build.
 import type { Clock } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { Moment } from "../../state/checkpoint/moment.ts";
 import { ANSWER_REST_MS, ANSWER_SLICE_MS } from "../limits.ts";
 
-/** Yields wherever the rest of the work may come in between. */
+/** A computation that yields wherever it may be paused. */
 export type Steps<Made> = Generator<void, Made>;
 
-/** Whose state is read: a master, or who follows its log. */
+/** The source of the state: a master or a read replica. */
 export type WatchedState = Pick<Master, "state" | "watch" | "confirmRead">;
 
-/** Work of one turn, and what is left to other work after it. Milliseconds. */
+/** The length of a time slice and of the pause after it, in milliseconds. */
 export interface Pace {
   readonly sliceMs: number;
   readonly restMs: number;
@@ -21,13 +22,16 @@ const BESIDE_THE_LEADERS_WORK: Pace = { sliceMs: ANSWER_SLICE_MS, restMs: ANSWER
 
 export interface Built<Made> {
   readonly made: Made;
-  /** Whether all that it shows came to be committed and this master was confirmed to lead after it was asked. */
+  /**
+   * Resolves to whether the state in the response was committed and this master's leadership was confirmed after the
+   * request.
+   */
   readonly confirmed: Promise<boolean>;
 }
 
-/** What somebody has asked for. */
+/** A requested build. */
 interface Job {
-  /** Steps through the cluster as it is now. */
+  /** Starts the build on the current state. */
   begin(): Steps<void>;
   readonly built: Promise<Built<unknown> | null>;
   readonly abandon: () => void;
@@ -38,9 +42,9 @@ export class Answers {
   readonly #master: WatchedState;
   readonly #clock: Clock;
   readonly #pace: Pace;
-  /** By name, in the order in which they get their next slices. */
+  /** Running builds by key, in round-robin order. */
   readonly #underWay = new Map<string, { readonly job: Job; readonly steps: Steps<void> }>();
-  /** By name: each begins when the one of its name is done. */
+  /** Queued builds by key. Each starts when the running build with the same key finishes. */
   readonly #waiting = new Map<string, Job>();
   #isResting = false;
 
@@ -59,9 +63,9 @@ export class Answers {
   }
 
   /**
-   * @param name the same for the same answer
-   * @param build its first steps are taken at once if nothing else is under way
-   * @returns null if it is abandoned
+   * @param key identical for identical responses
+   * @param build starts immediately if no other build is running
+   * @returns null if the build is aborted
    */
   ask<Made>(name: string, build: (moment: Moment) => Steps<Made>): Promise<Built<Made> | null> {
     const job = this.#waiting.get(name) ?? this.#jobOf(build);
@@ -70,7 +74,7 @@ export class Answers {
     return job.built as Promise<Built<Made> | null>;
   }
 
-  /** Nobody is answered any more: this master leads no longer. */
+  /** Aborts all builds after this master loses leadership. */
   abandon(): void {
     for (const { job, steps } of this.#underWay.values()) {
       steps.return();
@@ -107,7 +111,7 @@ export class Answers {
     if (!this.#isResting) this.#work();
   }
 
-  /** One slice, of as many answers as there is time for. */
+  /** Runs one time slice, advancing as many builds as fit in it. */
   #work(): void {
     const started = this.#clock.monotonicMs();
     do {

@@ -1,4 +1,4 @@
-// What most answers begin with: the agents as they were, with what is used and offered on each.
+// Computes the used and offered resources of each agent, the first step of most list responses.
 import type { ClientNumber } from "../../allocator/model.ts";
 import type { Resources } from "../../allocator/resources.ts";
 import { grouped } from "../../kernel/grouped.ts";
@@ -11,12 +11,12 @@ import type { ListKind } from "./pages.ts";
 
 export interface AgentInUse extends Omit<AgentAtMoment, "entry"> {
   readonly usage: Usage;
-  /** What its usage follows from: clients and what they hold, and offers. Never changed in place. */
+  /** The inputs of `usage`: allocator clients, their allocations, and offers. None of them is mutated in place. */
   readonly held: readonly (ClientNumber | Resources | Offer)[];
 }
 
 export interface ClusterUsage {
-  /** Unreachable ones among them. */
+  /** Includes unreachable agents. */
   readonly agents: readonly AgentInUse[];
   readonly specs: ReadonlyMap<AgentId, AgentSpec>;
   readonly usage: UsageSums;
@@ -54,7 +54,7 @@ export function isReachable({ connection }: Agent): boolean {
   return connection.kind !== "unreachable";
 }
 
-/** Agents in a list; whoever shows them reads nothing else of them. */
+/** Describes a list of agents. `encode` may depend only on the fields in `dependencies`. */
 export function agentKind(
   encode: (agent: AgentInUse) => string | Uint8Array,
 ): ListKind<AgentInUse, AgentInUse> {
@@ -73,7 +73,7 @@ export function agentKind(
   };
 }
 
-/** Tasks in a list. What they show beside their history never changes. */
+/** Describes a list of tasks. Only a task's state and statuses change after launch. */
 export function taskKind(moment: Moment, encode: (task: Task) => string | Uint8Array): ListKind<Task, Task> {
   return {
     key: (task) => task,

@@ -1,11 +1,11 @@
-// `?from=here`: a list, or the operators' events, from the master that is asked, whoever leads. Others are sent to the leader, as
-// Mesos' clients expect it.
+// `?from=here` lets any master serve a list or the operator event stream. Without it, followers redirect to the leader,
+// as Mesos clients expect.
 import type { PathName } from "../../contract/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { badRequest, type Reply } from "../http/reply.ts";
 
-/** What the thread that follows the log answers, at every master. */
+/** The requests that every master's read replica can serve. */
 const LISTS: ReadonlySet<PathName | MasterCallType | undefined> = new Set<PathName | MasterCallType>([
   "ANY /state",
   "ANY /state-summary",
@@ -22,15 +22,15 @@ const LISTS: ReadonlySet<PathName | MasterCallType | undefined> = new Set<PathNa
   "SUBSCRIBE",
 ]);
 
-/** What an answer from here knows. */
+/** How up to date a response to `?from=here` is. */
 export interface Standing {
-  /** All up to this entry of the log, at least. */
+  /** The response includes at least all log entries up to this index. */
   readonly index: number;
-  /** How long before the question that was the newest that the leader had committed. Milliseconds. */
+  /** How long before the request `index` was the leader's commit index, in milliseconds. */
   readonly ageMs: number;
 }
 
-/** @returns how old the answer may be, in milliseconds; null if it is to be the leader's */
+/** @returns the maximum age of the response in milliseconds, or null if the leader must serve it */
 export function ageWanted(
   name: PathName | MasterCallType | undefined,
   query: URLSearchParams,
@@ -48,7 +48,7 @@ export function withStanding(reply: Reply, standing: Standing | null): Reply {
   return { ...reply, headers: [...standingHeaders(standing), ...reply.headers] };
 }
 
-/** Name and value in turn. */
+/** Returns alternating header names and values. */
 export function standingHeaders(standing: Standing | null): readonly string[] {
   if (standing === null) return [];
   return ["Age", `${Math.ceil(standing.ageMs / 1_000)}`, "Tepui-Index", `${standing.index}`];

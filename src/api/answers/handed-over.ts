@@ -1,32 +1,32 @@
-// Answers on their way from the thread that builds them to the one that sends them. What is kept from one answer to the next
-// goes over once, and from then on its name does: so the sending thread has the same memory for the same content, which all
-// who read it share and by which answers get their tags.
+// Transfers responses from the thread that builds them to the thread that sends them. A cached page is transferred once
+// and referenced by name afterwards. The sending thread therefore holds one buffer per page, which all clients share
+// and from which entity tags are derived.
 import type { Pieces } from "../../contract/composed.ts";
 import type { Packed } from "../../contract/packed-pieces.ts";
 import { present } from "../../kernel/assert.ts";
 
-/** What is shorter is not worth a name. Bytes. */
+/** Pieces up to this many bytes are sent inline instead of being named. */
 const TEXT_BYTES_MAX = 4_096;
 
 export interface HandedOver {
-  /** All that is short, one after the other. */
+  /** All inline pieces, concatenated. */
   readonly texts: Uint8Array<ArrayBuffer>;
-  /** In their order: how many bytes of the texts, or the name of a page. */
+  /** The parts in order: a number of bytes from `inline`, or the name of a page. */
   readonly parts: readonly (number | string)[];
-  /** Those that were not in the answer before, by name. */
+  /** The pages that the previous response did not contain, by name. */
   readonly pages: ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
-  /** The compressed form of those that had none before, by name; empty where nobody wants it. */
+  /** Compressed pages that have not been transferred yet, by name. Empty if no client wants compression. */
   readonly packed: ReadonlyMap<string, Packed>;
 }
 
-/** Of the thread that builds. Answers to a question that comes again are a series: they go over in order. */
+/** The building thread's side. Responses to the same repeated query form a series and must be transferred in order. */
 export class HandingOver {
   readonly #numbers = new WeakMap<ArrayBufferLike, number>();
   readonly #before = new Map<string, ReadonlySet<string>>();
   readonly #packedBefore = new Map<string, ReadonlySet<string>>();
   #next = 0;
 
-  /** What its reader wants compressed and has not so yet, by name. */
+  /** Returns the pages that still need to be compressed, by name. */
   unpacked(series: string | null, pieces: Pieces): ReadonlyMap<string, Uint8Array> {
     const before = series === null ? undefined : this.#packedBefore.get(series);
     const long = pieces.filter(({ length }) => length > TEXT_BYTES_MAX);
@@ -35,7 +35,10 @@ export class HandingOver {
     return new Map(named.filter(([name]) => before?.has(name) !== true));
   }
 
-  /** @param series null for a question of its own @param packed of what `unpacked` gave */
+  /**
+   * @param series null for a one-off query
+   * @param packed the compressed forms of the pages from `uncompressedPages`
+   */
   pack(
     series: string | null,
     pieces: Pieces,
@@ -61,13 +64,13 @@ export class HandingOver {
     return { texts: joined(texts), parts, pages, packed };
   }
 
-  /** The other side is told to forget it, too. */
+  /** The receiver must forget the series too. */
   forget(series: string): void {
     this.#before.delete(series);
     this.#packedBefore.delete(series);
   }
 
-  /** The same memory has the same content as long as anybody has it. */
+  /** Names a page by its buffer, whose contents never change while it is referenced. */
   #nameOf({ buffer, byteOffset, length }: Uint8Array): string {
     const number = this.#numbers.get(buffer) ?? ++this.#next;
     this.#numbers.set(buffer, number);
@@ -75,12 +78,12 @@ export class HandingOver {
   }
 }
 
-/** Of the thread that sends. */
+/** The sending thread's side. */
 export class TakingOver {
   readonly #before = new Map<string, ReadonlyMap<string, Uint8Array>>();
   readonly #packed = new WeakMap<Uint8Array, Packed>();
 
-  /** The compressed form of a piece of an answer, if that has come with it or before. */
+  /** Returns the compressed form of a page, if it has been received. */
   packed(piece: Uint8Array): Packed | undefined {
     return this.#packed.get(piece);
   }
@@ -94,7 +97,7 @@ export class TakingOver {
         at += part;
         return texts.subarray(at - part, at);
       }
-      const page = present(pages.get(part) ?? before?.get(part), "page of an answer", { part });
+      const page = present(pages.get(part) ?? before?.get(part), "page of a response", { part });
       now.set(part, page);
       const form = packed.get(part);
       if (form !== undefined) this.#packed.set(page, form);

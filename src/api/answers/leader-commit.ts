@@ -1,15 +1,14 @@
-// How far the leader has committed its log, as a master that follows asks it: an answer that knows this entry is no older than
-// the leader's own.
+// Lets a follower fetch the leader's commit index. A response that includes that entry is as fresh as the leader's own.
 import type { ApiBasics } from "../basics.ts";
 import { farEndOf, type KnownEnds } from "../passing/far-ends.ts";
 import { type FarEnd, send } from "../passing/relay.ts";
 
-/** A leader that has not answered by then is none any more, perhaps: whoever asks is sent to it, or to the next. Milliseconds. */
+/** After this timeout the leader may have been deposed, and the client is redirected to it or its successor. */
 const ANSWER_MS_MAX = 5_000;
 
 export interface Committed {
   readonly index: number;
-  /** When the leader was asked, monotonic. Milliseconds. */
+  /** When the request to the leader was sent, in monotonic milliseconds. */
   readonly askedAt: number;
 }
 
@@ -24,16 +23,19 @@ export class LeaderCommit {
     this.#asked = asked;
   }
 
-  /** @param ageMsMax 0: the leader is asked after this call @returns null if it does not say */
+  /**
+   * @param ageMsMax 0 forces a request that starts after this call
+   * @returns null if the leader does not respond
+   */
   async within(ageMsMax: number): Promise<Committed | null> {
     const from = this.#asked.clock.monotonicMs() - ageMsMax;
     if (ageMsMax === 0 || this.#known === null || this.#known.askedAt < from) await this.#askAnew();
     return this.#known !== null && this.#known.askedAt >= from ? this.#known : null;
   }
 
-  /** One question for all who come at the same time. */
+  /** Concurrent calls share one request. */
   async #askAnew(): Promise<void> {
-    // The one under way may have been asked before.
+    // A request in flight may have started too early.
     await this.#asking;
     this.#asking ??= this.#ask().finally(() => {
       this.#asking = null;
@@ -59,7 +61,7 @@ async function committedAt(leader: FarEnd, over: AbortSignal): Promise<number | 
   const answer = await send(leader, errand, over);
   if ("body" in answer) return null;
   const said = Buffer.concat(await answer.toArray().catch(() => [])).toString("utf8");
-  // An older master knows no such path.
+  // Older masters do not have this endpoint.
   return answer.statusCode === 200 ? indexIn(said) : null;
 }
 

@@ -1,5 +1,4 @@
-// Who builds each answer about the whole cluster, under which name it is shared by all who ask at the same time, and what of
-// it is kept for who asks next.
+// Maps each list query to its builder, shares builds between concurrent clients, and expires the builders' caches.
 import type { Pieces } from "../../contract/composed.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
@@ -18,7 +17,7 @@ import { tasksPage } from "./tasks-page.ts";
 export interface ListsOptions extends Pick<ApiBasics, "clock" | "advertised" | "startedAt" | "flags"> {
   readonly master: WatchedState;
   readonly pace?: Pace;
-  /** Left out, or null, where the master that answers leads. */
+  /** Returns the leader's details. Absent or null if this master is the leader. */
   leads?(): OwnFacts["advertised"] | null;
 }
 
@@ -35,7 +34,7 @@ export class Lists {
   };
   readonly #legacy: LegacyState;
   readonly #summary = new StateSummary();
-  /** Until when what is kept is kept. */
+  /** The expiry timer of each cache. */
   readonly #keeping = new Map<Keeping, Timer>();
 
   constructor(options: ListsOptions) {
@@ -44,12 +43,12 @@ export class Lists {
     this.#legacy = new LegacyState(options);
   }
 
-  /** @returns the same promise for all who get the same answer; null if it is given up */
+  /** @returns the same promise for all clients that share a build; it resolves to null if the build is aborted */
   ask(question: ListQuestion): Promise<Built<Pieces> | null> {
     return this.#answers.ask(JSON.stringify(question), this.#builderOf(question));
   }
 
-  /** Nobody is answered, and nothing is kept. */
+  /** Aborts all builds and clears the caches. */
   end(): void {
     this.#answers.abandon();
     for (const [kept, timer] of this.#keeping) {

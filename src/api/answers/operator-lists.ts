@@ -1,4 +1,4 @@
-// GET_STATE and its parts in one of the two formats, as pieces of bytes.
+// Builds GET_STATE and its parts as byte chunks, in JSON or protobuf.
 import { COMPOSERS, type Composer, type Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { FieldDescriptor, MessageDescriptor } from "../../contract/schema.ts";
@@ -36,7 +36,7 @@ export class OperatorLists {
     this.composer = COMPOSERS[format];
   }
 
-  /** Nothing is kept for the next answer any longer. */
+  /** Clears the page cache. */
   forget(): void {
     this.#kept.forget();
   }
@@ -156,7 +156,7 @@ export class OperatorLists {
     return this.composer.message(MasterResponseGetFrameworksFramework, view, { offers });
   }
 
-  /** Of what never changes. */
+  /** Describes a list of immutable items. */
   #kind<Item extends object>(field: FieldDescriptor, view: (item: Item) => unknown): ListKind<Item, Item> {
     return {
       key: (item) => item,

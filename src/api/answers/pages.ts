@@ -1,17 +1,19 @@
-// Long lists as pages of encoded items. What an item's bytes follow from is kept beside them, so that the next answer takes
-// over every page in which nothing has changed, and of the others every item that is as it was. Pages are never changed:
-// all answers that have them in common share them, and who reads slowly holds on to nothing but old pages.
+// Caches long lists as pages of encoded items. Each item's dependencies are stored with its bytes, so the next response
+// reuses unchanged pages, and unchanged items of other pages. Pages are immutable and shared between responses, so a
+// slow client retains only old pages.
 import type { Pieces } from "../../contract/composed.ts";
 import { PAGE_BYTES, PAGE_BYTES_MIN } from "../limits.ts";
 
 export interface ListKind<Item, Then> {
-  /** The same object for the same item in every answer. */
+  /** Returns an object that identifies the item across responses. */
   key(item: Item): object;
-  /** Asked once for each item. */
+  /** Returns the item as of the read view. Called once per item. */
   read(item: Item): Then;
-  /** All that `encode` reads and that may differ between two answers: values, or objects that never change. */
+  /**
+   * Returns everything that `encode` reads and that can change between responses, as primitives or immutable objects.
+   */
   basis(then: Then): readonly unknown[];
-  /** Whether that is the basis still; left out where comparing what `basis` gives is quick enough. */
+  /** An optional fast check that the dependencies are unchanged. */
   hasBasis?(then: Then, before: readonly unknown[]): boolean;
   encode(then: Then): string | Uint8Array;
 }
@@ -19,16 +21,16 @@ export interface ListKind<Item, Then> {
 export interface Page {
   readonly keys: readonly object[];
   readonly bases: readonly (readonly unknown[])[];
-  /** Where each item ends in the bytes. */
+  /** The end offset of each item in `bytes`. */
   readonly ends: readonly number[];
   readonly bytes: Uint8Array;
 }
 
-/** What answers have left for the next ones. */
+/** The pages of earlier responses, by list. */
 export class KeptPages {
   #pages = new WeakMap<object, readonly Page[]>();
 
-  /** @param list stands for the list in every answer: the object of the state in which the items are */
+  /** @param list identifies the list across responses: the collection in the state that holds the items */
   *of<Item, Then>(list: object, items: readonly Item[], kind: ListKind<Item, Then>): Generator<void, Pieces> {
     const pages = yield* pagesOf(items, kind, this.#pages.get(list) ?? []);
     this.#pages.set(list, pages);
@@ -41,8 +43,8 @@ export class KeptPages {
 }
 
 /**
- * Yields after each item that it encodes and each page that it looks through.
- * @param before the pages of an earlier answer; whatever is in both lists is in the same order, and what is new at the end
+ * Yields after each item that it encodes and after each page that it scans.
+ * @param before the pages of an earlier response; common items must be in the same order, and new items at the end
  */
 export function* pagesOf<Item, Then>(
   items: readonly Item[],
@@ -98,14 +100,14 @@ function isSame(basis: readonly unknown[], before: readonly unknown[]): boolean 
   return true;
 }
 
-/** A page that is being put together. */
+/** A page under construction. */
 class Draft {
   readonly #keys: object[] = [];
   readonly #bases: (readonly unknown[])[] = [];
   readonly #ends: number[] = [];
-  /** Each the bytes of one item or of several in a row. */
+  /** Each piece holds one item or several consecutive items. */
   readonly #pieces: Uint8Array[] = [];
-  /** What is kept of an old page and has no piece yet. */
+  /** A range of an old page that is reused but not yet added to `#pieces`. */
   #kept: { readonly page: Page; readonly from: number; until: number } | null = null;
   byteLength = 0;
 
@@ -120,7 +122,7 @@ class Draft {
     this.#note(key, basis, bytes.length);
   }
 
-  /** The item as it is in the old page. */
+  /** Reuses an item's bytes from an old page. */
   keep(page: Page, index: number): void {
     const start = index === 0 ? 0 : (page.ends[index - 1] ?? 0);
     const end = page.ends[index] ?? start;
@@ -134,7 +136,7 @@ class Draft {
 
   page(): Page {
     this.#takeKept();
-    // Not out of Node's pool, of which a small page would keep the rest alive.
+    // Avoids Node's buffer pool: a small page would keep the whole pool slab alive.
     const bytes = Buffer.allocUnsafeSlow(this.byteLength);
     let at = 0;
     for (const piece of this.#pieces) {

@@ -1,31 +1,31 @@
-// What is asked about the whole cluster, as data: the thread that answers may be another one.
+// Queries for cluster-wide lists. They are plain data because another thread may serve them.
 import type { Format } from "../http/formats.ts";
 
-/** What stands in the lists of the operator API: all of GET_STATE, or one part of it. */
+/** All of GET_STATE, or one of its parts. */
 export type ListName = "state" | "agents" | "frameworks" | "executors" | "tasks";
 
 export type ListQuestion =
-  /** One of the messages within a MasterResponse. */
+  /** A message within a MasterResponse. */
   | { readonly kind: "message"; readonly name: ListName; readonly format: Format }
   | { readonly kind: "state" | "summary" }
-  /** @param wanted the id of the only one; null for all */
+  /** `id` selects one item; null selects all. */
   | { readonly kind: "slaves" | "frameworks"; readonly wanted: string | null }
   | { readonly kind: "tasks"; readonly asked: AskedTasks }
-  /** A whole MasterResponse, or what `/roles` says. */
+  /** A complete MasterResponse, or the body of `/roles`. */
   | { readonly kind: "roles"; readonly form: Format | "legacy" };
 
-/** A page of all tasks that there are. */
+/** Selects one page of the task list. */
 export interface AskedTasks {
   readonly limit: number;
   readonly offset: number;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly isAscending: boolean;
-  /** Null for any. */
+  /** Null matches any id. */
   readonly frameworkId: string | null;
   readonly taskId: string | null;
 }
 
-/** By which somebody asks the same again and again; null for what is about single things. */
+/** Returns the key that identifies a repeated query, or null for a query whose pages are not worth caching. */
 export function seriesOf(question: ListQuestion): string | null {
   const isOfAll = question.kind !== "tasks" && question.kind !== "roles" && !hasWanted(question);
   return isOfAll ? JSON.stringify(question) : null;

@@ -1,5 +1,4 @@
-// Who answers what is asked about the whole cluster: this thread, or where that would take long the one beside it that
-// follows the log.
+// Routes a list query either to this thread or, if the cluster is large, to the read replica's thread.
 import type { Pieces } from "../../contract/composed.ts";
 import { readAddress } from "../../kernel/address.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
@@ -15,23 +14,23 @@ import type { ListQuestion } from "./questions.ts";
 import type { Eyes } from "./seen.ts";
 
 const CONFIRMED = Promise.resolve(true);
-/** Streams whose heartbeats lie so close together share a question to the leader. Milliseconds. */
+/** Streams whose heartbeats fall within this interval share one request to the leader. */
 const KEEPS_UP_AGE_MS = 1_000;
 
-/** How one caller is answered. */
+/** Per-request options for a list query. */
 export interface Manner {
-  /** Null for one who may see everything. */
+  /** Null if the client may view everything. */
   readonly eyes: Eyes | null;
-  /** How old an answer may be that comes from here whoever leads, in milliseconds; null if the leader's is wanted. */
+  /** The maximum age of a follower read in milliseconds, or null if the leader must respond. */
   readonly ageMsMax: number | null;
-  /** It is sent compressed if it is long. */
+  /** Whether a long response is compressed. */
   readonly isPacked: boolean;
 }
 
-/** Of one who wants to hear what happens after the answer. */
+/** A subscription to the events that follow the response. */
 export interface Sequel {
   readonly feed: Feed;
-  /** The feed gets nothing: this thread begins to build the answer now. */
+  /** Called if this thread builds the response instead of the replica. The feed then receives nothing. */
   instead(): void;
 }
 
@@ -44,7 +43,7 @@ export class Reads {
   #isSeen = false;
   #standing: Standing | null = null;
 
-  /** @param reader null if there is none */
+  /** @param reader null if there is no read replica */
   constructor(
     context: ApiBasics,
     reader: ListReader | null,
@@ -59,17 +58,17 @@ export class Reads {
     this.#manner = manner;
   }
 
-  /** For one request. */
+  /** Returns a copy for one request. */
   in(manner: Manner): Reads {
     return new Reads(this.#context, this.#reader, this.#commit, this.#lists, manner);
   }
 
-  /** What was asked for last has nothing that its caller may not see; otherwise that is still to be left out. */
+  /** Whether the last response is already filtered for its client. */
   get isSeen(): boolean {
     return this.#isSeen;
   }
 
-  /** What it knows, where it was to come from here; otherwise null. */
+  /** The freshness of the last response to `?from=here`, otherwise null. */
   get standing(): Standing | null {
     return this.#standing;
   }
@@ -78,7 +77,7 @@ export class Reads {
     return this.#manner.ageMsMax !== null;
   }
 
-  /** Null if nobody is answered: this master does not lead, and cannot answer in the leader's place. */
+  /** Returns null if this master is not the leader and cannot serve a follower read. */
   async ask(question: ListQuestion, sequel?: Sequel): Promise<Built<Pieces> | null> {
     const { master, limits, isLeading } = this.#context;
     const feed = sequel?.feed;
@@ -87,7 +86,7 @@ export class Reads {
     const objectsMin = limits.listsElsewhereObjectsMin ?? LISTS_ELSEWHERE_OBJECTS_MIN;
     if (this.#reader !== null && (feed?.isLasting === true || hasObjects(master.state(), objectsMin))) {
       if (!(await master.confirmRead())) return null;
-      // What was answered before the question is committed now, and the reader waits until it has it.
+      // Every write acknowledged before the request is now committed, and the replica waits until it has applied them.
       const made = await this.#askReader(question, master.status().commitIndex, null, feed);
       if (made !== null) return made;
     }
@@ -95,7 +94,10 @@ export class Reads {
     return await this.#lists.ask(question);
   }
 
-  /** Whether this master leads, or has all that the leader had committed when it was asked last, and still reaches it. */
+  /**
+   * Whether this master is the leader, or can still reach the leader and has reached the commit index from the previous
+   * check.
+   */
   async keepsUp(): Promise<boolean> {
     const { master, isLeading } = this.#context;
     if (isLeading()) return true;
@@ -103,7 +105,7 @@ export class Reads {
     return (await this.#askLeader(KEEPS_UP_AGE_MS)) !== null && master.status().commitIndex >= before;
   }
 
-  /** This master does not lead: nobody is answered, and nothing is kept. */
+  /** Aborts all builds and clears the caches after this master loses leadership. */
   end(): void {
     this.#lists.end();
   }
@@ -115,7 +117,7 @@ export class Reads {
     return await this.#askReader(question, committed, leader, feed);
   }
 
-  /** How far it has committed; null if it does not say. */
+  /** Returns the leader's commit index, or null if it does not respond. */
   async #askLeader(ageMsMax: number): Promise<LogIndex | null> {
     const asked = this.#context.clock.monotonicMs();
     const committed = await this.#commit.within(ageMsMax);
@@ -144,7 +146,7 @@ export class Reads {
     return { advertised, startedAt, flags };
   }
 
-  /** As far as those who follow know it. */
+  /** Returns the leader's details as far as a follower knows them. */
   #leader(): AskedList["leader"] {
     const { master, memberApiAddress, advertised } = this.#context;
     const { leader: id } = master.status();
@@ -158,7 +160,7 @@ export class Reads {
   }
 }
 
-/** Whether there are so many agents and tasks. */
+/** Whether the cluster has at least `count` agents and tasks in total. */
 export function hasObjects(
   { agents, frameworks, completedFrameworks }: ClusterState,
   count: number,

@@ -1,4 +1,4 @@
-// What GET_ROLES and `/roles` say.
+// Builds the responses to GET_ROLES and `/roles`.
 import type { Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
@@ -8,7 +8,7 @@ import { rolesOf } from "../operator/roles.ts";
 import { rolesJson } from "../paths/roles.ts";
 import type { Steps } from "./answers.ts";
 
-/** @param form a MasterResponse in that format, or the JSON of the older path */
+/** @param form the format of the MasterResponse, or `legacy` for the JSON of `/roles` */
 export function* rolesAnswer(moment: Moment, form: Format | "legacy"): Steps<Pieces> {
   const all = yield* rolesOf(moment);
   if (form === "legacy") return [Buffer.from(rolesJson(all))];

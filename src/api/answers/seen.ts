@@ -1,5 +1,5 @@
-// What somebody who may not see everything sees of a list. It is built for everybody, read again and written anew without what
-// is hidden: few need that, and the others share what there is.
+// Filters a list for a client that may not view everything. The shared response is decoded, filtered and encoded again.
+// Few clients need this, and all others share the unfiltered response.
 import type { Acls } from "../../access/acls.ts";
 import type { Subject } from "../../access/actions.ts";
 import { isVisible } from "../../access/verdicts.ts";
@@ -14,9 +14,9 @@ import { decode, encode, type Format } from "../http/formats.ts";
 import { frameworkSubject } from "../operator/needs.ts";
 import type { ListName, ListQuestion } from "./questions.ts";
 
-/** A reader and the rules for it, as data. */
+/** A principal and the ACLs, as plain data that can be sent to another thread. */
 export interface Eyes {
-  /** Null for one whom nobody knows. */
+  /** Null for an anonymous client. */
   readonly caller: Caller | null;
   readonly acls: Acls | null;
 }
@@ -36,7 +36,7 @@ export function viewerWith({ caller, acls }: Eyes, state: ClusterState): Viewer 
   };
 }
 
-/** @throws Error if the answer cannot be read again */
+/** @throws Error if the response cannot be decoded */
 export function seenWith(eyes: Eyes, state: ClusterState, question: ListQuestion, whole: Pieces): Pieces {
   const viewer = viewerWith(eyes, state);
   const bytes = Buffer.concat(whole);

@@ -1,4 +1,4 @@
-// One page of all tasks there are, the newest first or the oldest.
+// Builds one page of the task list, sorted by launch time.
 import type { Pieces } from "../../contract/composed.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
 import type { Framework, Task } from "../../state/model.ts";
@@ -21,7 +21,7 @@ export function* tasksPage(moment: Moment, asked: AskedTasks): Steps<Pieces> {
   return objectWith({ tasks: [] }, { tasks });
 }
 
-/** When it was launched, and its ids, never change. */
+/** Reads only ids and launch times, which never change. */
 function* wantedTasks(moment: Moment, { frameworkId, taskId }: AskedTasks): Steps<Task[]> {
   const found: Task[] = [];
   for (const framework of [...moment.frameworks, ...moment.completedFrameworks]) {

@@ -1,4 +1,4 @@
-// Replies to those who may not see all of them, as far as nobody has left out yet what is hidden.
+// Filters responses for clients that may not view everything, unless the read replica has already done so.
 import { type Viewer, visibleTo } from "../../access/visible.ts";
 import type { Row } from "../../contract/call-rows.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -9,7 +9,7 @@ import { CONTENT_TYPES, decode, encode, type Format } from "../http/formats.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
 import { type Eyes, subjectOfFramework } from "./seen.ts";
 
-/** Of an operator's call. */
+/** Filters a response of the operator API. */
 export function visibleMessage(
   context: ApiContext,
   caller: Caller | null,
@@ -26,7 +26,10 @@ export function visibleMessage(
   return message(CONTENT_TYPES[format], encode(messageTypes.MasterResponse, format, seen));
 }
 
-/** Of an older path. @param jsonp what the answer is wrapped in */
+/**
+ * Filters a response of a legacy endpoint.
+ * @param jsonp the JSONP callback that wraps the body
+ */
 export function visibleJson(
   context: ApiContext,
   caller: Caller | null,
@@ -39,14 +42,14 @@ export function visibleJson(
   if (viewer === null) return reply;
   const body = Buffer.from(bytesOf(reply)).toString("utf8");
   const json = jsonp === null ? body : body.slice(jsonp.length + 1, body.lastIndexOf(")"));
-  // Of these answers the weights alone are a bare list.
+  // Only the weights endpoint returns a bare list.
   const seen = visibleTo(viewer, JSON.parse(json), "weight_infos");
   return legacyJson(JSON.stringify(seen), jsonp);
 }
 
-const CANNOT = text(500, "The answer could not be read again");
+const CANNOT = text(500, "Failed to decode the response for filtering");
 
-/** Null for one who may see everything that such a row shows. */
+/** Returns null if the principal may view everything that the call returns. */
 export function viewerUnlessAll(
   { gate, master }: Pick<ApiContext, "gate" | "master">,
   caller: Caller | null,
@@ -59,7 +62,10 @@ export function viewerUnlessAll(
   };
 }
 
-/** What another thread has to know to leave out the same; null for one who may see everything that such a row shows. */
+/**
+ * Returns the data that another thread needs to apply the same filter, or null if the principal may view everything
+ * that the call returns.
+ */
 export function eyesUnlessAll(
   context: Pick<ApiContext, "gate" | "master">,
   caller: Caller | null,

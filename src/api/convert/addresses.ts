@@ -1,15 +1,15 @@
-// Addresses as Mesos' messages have them.
+// IP addresses as they appear in Mesos' messages.
 import { ipVersionOf, readHost } from "../../kernel/address.ts";
 
-/** The one text of an IPv4 or IPv6 address; null for a name and for what is no host at all. */
+/** Returns the canonical form of an IPv4 or IPv6 address, or null for a host name or invalid text. */
 export function ipOf(text: string): string | null {
   const host = readHost(text);
   return host.ok && ipVersionOf(host.value) !== null ? host.value : null;
 }
 
 /**
- * The four octets as the number whose least significant byte is the first: 127.0.0.1 is 16777343. 0 for an IPv6 address,
- * which has no room there.
+ * Packs an IPv4 address with the first octet as the least significant byte: 127.0.0.1 is 16777343. Returns 0 for IPv6,
+ * which does not fit.
  */
 export function ipNumber(ip: string): number {
   if (ipVersionOf(ip) !== 4) return 0;

@@ -1,4 +1,4 @@
-// AgentInfo and what agents report, as commands.
+// Converts agent registrations and reports to commands.
 import type { AgentFacts } from "../../allocator/index.ts";
 import type { RegisterAgent as RegisterFrame } from "../../contract/agent-protocol.ts";
 import type { EncodedStatus, StatusFacts } from "../../contract/encoded-status.ts";
@@ -21,10 +21,10 @@ import { ipOf } from "./addresses.ts";
 import { resourcesFromWire } from "./resources.ts";
 import { millisOfSeconds } from "./times.ts";
 
-/** Mesos' default of AgentInfo.port. */
+/** Mesos' default for AgentInfo.port. */
 const AGENT_PORT_DEFAULT = 5051;
 
-/** The error says why the agent cannot be taken. */
+/** Returns an error if the agent's resources are invalid. */
 export function registerCommand(frame: RegisterFrame, connectionId: string): Result<RegisterAgent, string> {
   const spec = agentSpec(frame);
   if (!spec.ok) return spec;
@@ -46,7 +46,10 @@ export function registerCommand(frame: RegisterFrame, connectionId: string): Res
   });
 }
 
-/** The command of a report; null for frames that report nothing. @param now used where a status has no timestamp */
+/**
+ * Returns null for frames that are not reports.
+ * @param now the time for statuses without a timestamp
+ */
 export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis): Command | null {
   switch (frame.kind) {
     case "statuses":
@@ -113,7 +116,7 @@ function agentSpec({ info, ip, version, drains, takesGroups }: RegisterFrame): R
   });
 }
 
-/** Mesos looks at the first attribute of a name, and at texts as texts only. */
+/** Mesos' constraints match only the first attribute with a given name, and compare only TEXT values. */
 function factsOf({ hostname, attributes = [], domain }: AgentInfo): AgentFacts {
   const { region, zone } = domain?.fault_domain ?? {};
   return {

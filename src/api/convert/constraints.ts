@@ -1,4 +1,4 @@
-// Offer constraints between the wire and the state, with Mesos' refusals to the letter.
+// Converts offer constraints between the wire format and the state. Validation errors match Mesos' exactly.
 
 import { CONSTRAINTS_COUNT_MAX, REGEXES_CHARACTERS_MAX } from "../../allocator/constraints/limits.ts";
 import {
@@ -24,7 +24,7 @@ const NO_SELECTOR =
   "Exactly one of 'AttributeConstraint::Selector::name' or" +
   " 'AttributeConstraint::Selector::pseudoattribute_type' must be set";
 
-/** Undefined for a call without constraints, or with none for any role. The error is Mesos'. */
+/** Returns undefined if the call has no constraints for any role. */
 export function constraintsFromWire(
   wire: SchedulerOfferConstraints | undefined,
   limits: RegexLimits,
@@ -78,7 +78,7 @@ function groupsOf(
   return ok(read);
 }
 
-/** Mesos leaves out a space here. */
+/** The missing space is in Mesos' message too. */
 function emptyGroup(role: string): string {
   return `'OfferConstraints::RoleConstraints::groups' for role ${role}contains an empty RoleConstraints::Group`;
 }
@@ -128,7 +128,7 @@ function predicateOf(wire: SchedulerAttributeConstraintPredicate): Predicate | n
   return null;
 }
 
-/** Bounds of our own, before anything is compiled. */
+/** Checks Tepui's own size limits before any regular expression is compiled. */
 function problemOfSize(all: readonly SchedulerOfferConstraintsRoleConstraints[]): string | null {
   const constraints = all
     .flatMap(({ groups = [] }) => groups)

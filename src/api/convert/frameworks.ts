@@ -1,4 +1,4 @@
-// FrameworkInfo: what a subscription may say, and what the state keeps of it.
+// Validates a FrameworkInfo and converts it to the state's FrameworkSpec.
 
 import { problemOfRole } from "../../contract/role-names.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
@@ -35,7 +35,7 @@ export function frameworkSpec(info: FrameworkInfo): FrameworkSpec {
   };
 }
 
-/** What Mesos would say against the FrameworkInfo, null if nothing. */
+/** Returns Mesos' validation error, or null if the FrameworkInfo is valid. */
 export function problemOfFramework(info: FrameworkInfo): string | null {
   return problemOfRoles(info) ?? problemOfFrameworkId(info) ?? problemOfOfferFilters(info);
 }

@@ -1,5 +1,5 @@
-// LAUNCH_GROUP: read once here into what `decide` needs. What is wrong with a group by itself is found here, in the order
-// and words of Mesos where it has them, and told by `decide`: one bad task spoils all of the group.
+// Converts LAUNCH_GROUP to the input of `decide`. Validation that needs no cluster state happens here, with Mesos'
+// order and messages, and `decide` reports the error. One invalid task fails the whole group.
 import { Packr } from "msgpackr";
 import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
@@ -21,19 +21,19 @@ import { problemOfId } from "./ids.ts";
 import { problemOfRepetition, resourcesReader } from "./resources.ts";
 import { problemOfLimits, problemOfTask } from "./tasks.ts";
 
-/** Least resources of an executor, in thousandths. */
+/** The minimum resources of an executor, in thousandths. */
 const CPU_MILLIS_MIN = 10;
 const MEMORY_MILLIS_MIN = 32_000;
 
-/** For what a frame has beside framework, executor and tasks. Bytes. */
+/** The bytes reserved in a frame for everything other than the framework, executor and tasks. */
 const FRAME_REST_BYTES = 1_024;
 
 export interface GroupContext {
   readonly operationId: string | null;
-  /** Of the offers that are accepted; null if they are unknown, and the ACCEPT is refused anyway. */
+  /** The role of the accepted offers. Null if the offers are unknown, in which case the ACCEPT is rejected anyway. */
   readonly role: RoleName | null;
   readonly framework: FrameworkSpec | undefined;
-  /** The TaskInfos as they came. */
+  /** The TaskInfos in their original encoding. */
   readonly encoded: ReadonlyMap<object, EncodedMessage> | null;
 }
 
@@ -72,7 +72,7 @@ function known(resources: Result<Resources, string> | undefined): Resources {
   return resources?.ok === true ? resources.value : NO_RESOURCES;
 }
 
-/** The executor is the group's: it is kept once. */
+/** Strips the task's executor, which is stored once for the group. */
 function wireOf(info: TaskInfo, encoded: GroupContext["encoded"]): EncodedMessage {
   const { executor, ...bare } = info;
   return executor === undefined ? (encoded?.get(info) ?? encodedTaskInfo(info)) : encodedTaskInfo(bare);
@@ -106,7 +106,7 @@ function problemInGroup({ container, health_check, check, limits, resources = []
     : problemOfLimits({ limits, resources });
 }
 
-/** True where nobody has said otherwise. */
+/** Defaults to true. */
 function sharesCgroups({ container }: { readonly container?: ContainerInfo | undefined }): boolean {
   return container?.linux_info?.share_cgroups ?? true;
 }
@@ -134,8 +134,8 @@ function amount(millis = 0): string {
 }
 
 /**
- * Mesos refuses `share_cgroups` true on an executor. Here it says what is so anyway: clients write it because it is the field's
- * default, this package's own among them.
+ * Unlike Mesos, this accepts `share_cgroups: true` on an executor. It has no effect, and clients, including the SDK,
+ * send it because it is the field's default.
  */
 function problemOfType({ type, command, container }: ExecutorInfo): string | null {
   if (type === undefined) return "'ExecutorInfo.type' must be set";
@@ -171,7 +171,7 @@ function problemTogether(infos: readonly TaskInfo[], executor: ExecutorInfo): st
   return repeated === null ? null : `Task group and executor use invalid resources: ${repeated}`;
 }
 
-/** The agent gets it in one frame. */
+/** The whole group must fit in one frame to the agent. */
 function problemOfSize(
   infos: readonly TaskInfo[],
   executor: ExecutorInfo,
@@ -184,5 +184,5 @@ function problemOfSize(
   if (packedBytesAtMost(frame) <= most) return null;
   return new Packr({ useRecords: false }).pack(frame).length <= most
     ? null
-    : `The task group is too large: an agent is sent at most ${AGENT_FRAME_BYTES_MAX} bytes at once (AGENT_FRAME_BYTES_MAX)`;
+    : `The task group is too large: a message to an agent is limited to ${AGENT_FRAME_BYTES_MAX} bytes (AGENT_FRAME_BYTES_MAX)`;
 }

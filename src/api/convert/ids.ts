@@ -1,7 +1,7 @@
-// Ids as clients choose them: what Mesos takes and what it says otherwise.
+// Validates client-chosen ids by Mesos' rules.
 import { ID_BYTES_MAX } from "../limits.ts";
 
-/** What is wrong with an id, in Mesos' words where they were recorded; null if it is good. */
+/** Returns the validation error, with Mesos' text where one was recorded, or null if the id is valid. */
 export function problemOfId(id: string): string | null {
   if (id === "") return "ID must not be empty";
   if (id.length > ID_BYTES_MAX) return `ID must not be greater than ${ID_BYTES_MAX} characters`;

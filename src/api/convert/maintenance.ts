@@ -1,4 +1,4 @@
-// Machines and their unavailability on the wire.
+// Converts machines and maintenance windows to and from the wire format.
 import type {
   MachineID,
   MaintenanceSchedule,

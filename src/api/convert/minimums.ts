@@ -1,5 +1,5 @@
-// FrameworkInfo.offer_filters: the least amounts that a framework wants of an offer, by role. Roles that it is not in
-// are ignored, as recorded, but what is wrong with them is refused.
+// Parses FrameworkInfo.offer_filters: the minimum resources that a framework accepts in an offer, by role. As in Mesos,
+// filters for roles that the framework does not have are validated and then ignored.
 import { type Minimum, toMillis } from "../../allocator/index.ts";
 import type { FrameworkInfo, OfferFiltersMinAllocatableResources } from "../../contract/types.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
@@ -8,7 +8,7 @@ import type { FrameworkSpec } from "../../state/model.ts";
 /** The smallest double that is not subnormal. */
 const NORMAL_MIN = 2 ** -1022;
 
-/** What Mesos would say against the filters, null if nothing. */
+/** Returns Mesos' validation error, or null if the filters are valid. */
 export function problemOfOfferFilters({ offer_filters = {} }: FrameworkInfo): string | null {
   for (const { min_allocatable_resources } of Object.values(offer_filters)) {
     for (const { quantities = {} } of min_allocatable_resources?.quantities ?? []) {
@@ -23,7 +23,7 @@ export function problemOfOfferFilters({ offer_filters = {} }: FrameworkInfo): st
   return null;
 }
 
-/** Of a valid FrameworkInfo. An empty list of quantities asks for nothing, instead of the cluster's minimum. */
+/** Requires a valid FrameworkInfo. An empty list of quantities overrides the cluster's minimum with no minimum. */
 export function minimumsOf({ offer_filters = {} }: FrameworkInfo): Pick<FrameworkSpec, "minimums"> {
   const minimums = Object.entries(offer_filters).flatMap(([role, { min_allocatable_resources }]) => {
     if (min_allocatable_resources === undefined) return [];

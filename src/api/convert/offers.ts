@@ -1,4 +1,4 @@
-// Offers as frameworks and operators see them.
+// Converts offers to the wire format for frameworks and operators.
 import type {
   AgentInfo,
   Attribute,
@@ -15,9 +15,9 @@ import { unavailabilityToWire } from "./maintenance.ts";
 import { type ReservationFormat, resourcesToWire } from "./resources.ts";
 
 export interface OfferForm {
-  /** Reservations in the format that the framework understands. */
+  /** The reservation format that the framework understands. */
   readonly format: ReservationFormat;
-  /** Without MULTI_ROLE the allocation role is not shown. */
+  /** Without MULTI_ROLE, the allocation role is omitted. */
   readonly multiRole: boolean;
   readonly unavailability: Unavailability | null;
 }
@@ -45,7 +45,7 @@ export function offerToWire(
   };
 }
 
-/** What the agent said of itself and the cluster carries without reading. */
+/** Returns the fields of the AgentInfo that the cluster passes through without interpreting them. */
 export function agentParts(agent: AgentSpec): {
   readonly attributes: readonly Attribute[] | undefined;
   readonly domain: DomainInfo | undefined;

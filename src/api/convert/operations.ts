@@ -1,5 +1,4 @@
-// RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME as they come, from a framework or an operator, and as
-// they are shown.
+// Converts RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME operations to and from the wire format.
 import { add, type ConversionType, conversionsOf, type Resources } from "../../allocator/index.ts";
 import { toMillis } from "../../allocator/resource-parts.ts";
 import { NO_RESOURCES, type Resource } from "../../allocator/resources.ts";
@@ -17,7 +16,10 @@ export interface WireConversion {
   readonly source: readonly WireResource[] | undefined;
 }
 
-/** What is wrong with its form is told by `decide`. @param role that resources may say they are allocated to */
+/**
+ * A validation error is stored in the result, and `decide` reports it.
+ * @param role the only allocation role that the resources may name
+ */
 export function conversionOf(wire: WireConversion, role: string | null): Conversion {
   const { type, operationId } = wire;
   const resources = resourcesFromWire(wire.resources);
@@ -29,7 +31,7 @@ export function conversionOf(wire: WireConversion, role: string | null): Convers
     (source === null || source.ok ? null : source.error) ??
     (type === "CREATE" ? problemOfFolders(wire.resources) : null) ??
     (type === "RESERVE" ? problemOfReservations(wire.resources) : null) ??
-    (strange === undefined ? null : `The resources are said to be allocated to role '${strange}'`);
+    (strange === undefined ? null : `The resources are allocated to another role, '${strange}'`);
   return {
     kind: "convert",
     type,
@@ -40,13 +42,13 @@ export function conversionOf(wire: WireConversion, role: string | null): Convers
   };
 }
 
-/** What is reserved for all is not reserved. */
+/** The role `*` means unreserved. */
 function problemOfReservations(resources: readonly WireResource[]): string | null {
   const isForAll = resources.some(({ reservations = [] }) => reservations.some(({ role }) => role === "*"));
   return isForAll ? "Invalid reservation: role '*' cannot be reserved" : null;
 }
 
-/** Role and id of a volume become names of folders on its agent. */
+/** A volume's role and id become directory names on its agent. */
 function problemOfFolders(volumes: readonly WireResource[]): string | null {
   const names = volumes.flatMap(({ role = "", reservations = [], disk }) => [
     reservations.at(-1)?.role ?? role,
@@ -65,7 +67,10 @@ export interface WireResize {
   readonly subtract?: ValueScalar;
 }
 
-/** What is wrong with its form is told by `decide`. @param role that resources may say they are allocated to */
+/**
+ * A validation error is stored in the result, and `decide` reports it.
+ * @param role the only allocation role that the resources may name
+ */
 export function resizeOf(wire: WireResize, role: string | null): Conversion {
   const { type, operationId, volume, addition } = wire;
   const named = addition === undefined ? [volume] : [volume, addition];
@@ -73,7 +78,7 @@ export function resizeOf(wire: WireResize, role: string | null): Conversion {
   const sides =
     strange === undefined
       ? sidesOf(wire)
-      : err(`The resources are said to be allocated to role '${strange}'`);
+      : err(`The resources are allocated to another role, '${strange}'`);
   return {
     kind: "convert",
     type,
@@ -84,7 +89,7 @@ export function resizeOf(wire: WireResize, role: string | null): Conversion {
   };
 }
 
-/** The operation as GET_OPERATIONS shows it: with what was asked for, not with what came of it. */
+/** Returns the operation for GET_OPERATIONS, with the requested resources rather than the resulting ones. */
 export function operationToWire(operation: FinishedOperation): OfferOperation {
   const { type, operationId, role, consumed, converted } = operation;
   const wire = (resources: Resources) => resourcesToWire(resources, "refined", role);
@@ -125,7 +130,7 @@ function sidesOf({ type, volume, addition, subtract }: WireResize): Result<Sides
   const before = oneScalar("volume", volume);
   if (!before.ok) return before;
   if (type === "SHRINK_VOLUME") return shrunk(before.value, subtract?.value ?? 0);
-  if (addition === undefined) return err("Nothing is to be added to the volume");
+  if (addition === undefined) return err("The 'addition' field is missing");
   const more = oneScalar("addition", addition);
   return more.ok ? grown(before.value, more.value) : more;
 }
@@ -154,11 +159,11 @@ function oneScalar(field: string, resource: WireResource): Result<Scalar, string
   const read = resourcesFromWire([resource]);
   if (!read.ok) return err(`Invalid resource in the '${field}' field: ${read.error}`);
   const [only] = read.value;
-  if (only?.value.kind !== "scalar") return err(`The '${field}' is no scalar greater than zero`);
+  if (only?.value.kind !== "scalar") return err(`The '${field}' must be a scalar greater than zero`);
   return ok({ ...only, value: only.value });
 }
 
-/** The disk that the volume was made of. */
+/** Returns the plain disk resource that the volume was created from. */
 function plainOf(volume: Resource): Resource {
   return conversionsOf("DESTROY", [volume])[0]?.to ?? volume;
 }

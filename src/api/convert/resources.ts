@@ -1,6 +1,6 @@
-// Resources between the wire and the state. The wire has two formats: `role` and `reservation`, or `reservations[]`;
-// both are taken, a mix is refused. The role that a resource is allocated to is no part of it in the state: it is
-// written here for those who see it, and left out for those who do not.
+// Converts resources between the wire format and the state. The wire has two reservation formats, `role` with
+// `reservation`, and `reservations[]`. Either is accepted, but not a mix. The state does not store a resource's
+// allocation role; it is added here for the clients that expect it.
 import { NAME_CHARACTERS_MAX } from "../../allocator/limits.ts";
 import { makeResources, type ResourcePart, toMillis } from "../../allocator/resource-parts.ts";
 import { isEmptyValue, NO_RESOURCES, type Resources, type ResourceValue } from "../../allocator/resources.ts";
@@ -12,12 +12,12 @@ import { present } from "../../kernel/assert.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 
 /**
- * How reservations are written: `refined` = reservations[] only (frameworks with RESERVATION_REFINEMENT, tasks), `plain`
- * = role and reservation only, `both` (the operator's lists).
+ * The reservation format to write. `refined` is `reservations[]` only, for tasks and frameworks with
+ * RESERVATION_REFINEMENT. `plain` is `role` and `reservation` only. `both` is for the operator API's lists.
  */
 export type ReservationFormat = "refined" | "plain" | "both";
 
-/** The error says what is wrong with which resource. Allocation roles are not looked at: see allocationRoles. */
+/** The error names the invalid resource. Allocation roles are ignored here: see `allocationRoles`. */
 export function resourcesFromWire(list: readonly WireResource[]): Result<Resources, string> {
   const parts: ResourcePart[] = [];
   for (const resource of list) {
@@ -29,7 +29,10 @@ export function resourcesFromWire(list: readonly WireResource[]): Result<Resourc
   return makeResources(parts);
 }
 
-/** What Mesos does not take in a task, though it could be read as one list: null if there is nothing of it. */
+/**
+ * Rejects overlapping ranges and duplicate set items, which Mesos does not accept in a task even though they could be
+ * merged.
+ */
 export function problemOfRepetition(list: readonly WireResource[]): string | null {
   for (const { name, type, ranges, set } of list) {
     if (type === "RANGES" && overlaps(ranges?.range ?? [])) {
@@ -49,8 +52,8 @@ function overlaps(ranges: readonly { readonly begin: number; readonly end: numbe
 }
 
 /**
- * The same function, which answers for a list that says the same as the one before with the same Resources: tasks of one
- * call mostly ask for equal ones.
+ * Returns `resourcesFromWire` memoized on the previous list, because the tasks of one call usually request the same
+ * resources.
  */
 export function resourcesReader(): (list: readonly WireResource[]) => Result<Resources, string> {
   let before: readonly WireResource[] | null = null;
@@ -63,7 +66,7 @@ export function resourcesReader(): (list: readonly WireResource[]) => Result<Res
   };
 }
 
-/** The roles that the resources name as theirs, each once. */
+/** Returns the distinct allocation roles of the resources. */
 export function allocationRoles(list: readonly WireResource[]): ReadonlySet<string> {
   const roles = new Set<string>();
   for (const { allocation_info } of list) {
@@ -72,7 +75,7 @@ export function allocationRoles(list: readonly WireResource[]): ReadonlySet<stri
   return roles;
 }
 
-/** @param allocationRole written as allocation_info; null leaves it out */
+/** @param allocationRole written as allocation_info, or omitted if null */
 export function resourcesToWire(
   resources: Resources,
   format: ReservationFormat,
@@ -86,7 +89,7 @@ export function resourcesToWire(
   }));
 }
 
-/** Only what is looked at here counts as the same: all else is read anew. */
+/** Compares plain scalars only. Any other resource counts as different and is parsed again. */
 function samePlainScalars(a: readonly WireResource[], b: readonly WireResource[]): boolean {
   if (a.length !== b.length) return false;
   return a.every((resource, at) => {
@@ -115,7 +118,7 @@ function partOf(resource: WireResource): Result<ResourcePart, string> {
   const isVolume = resource.name === "disk" && resource.disk?.persistence !== undefined;
   if (resource.shared !== undefined && !isVolume) return err("only persistent volumes can be shared");
   if (resource.disk?.persistence !== undefined && isEmptyValue(value.value)) {
-    // What is empty is left out of what is counted, while an agent would read the volume's name in the task all the same.
+    // Accounting drops empty resources, but the agent would still find the volume in the TaskInfo.
     return err("a persistent volume has no size");
   }
   return ok({ name: resource.name, meta: metaOf(resource, reservations.value), value: value.value });
@@ -136,7 +139,7 @@ function resourceValueOf(resource: WireResource): Result<ResourceValue, string> 
         ? err("the set is missing")
         : ok({ kind: "set", items: resource.set.item ?? [] });
     case "TEXT":
-      return err("TEXT is no type of a resource");
+      return err("TEXT is not a resource type");
   }
 }
 
@@ -145,7 +148,7 @@ function scalarValueOf(units: number): Result<ResourceValue, string> {
   return millis.ok ? ok({ kind: "scalar", millis: millis.value }) : millis;
 }
 
-/** The stack of reservations, whichever format it came in; empty if the resource is not reserved. */
+/** Returns the reservation stack from either format. Empty if the resource is unreserved. */
 function reservationsOf(resource: WireResource): Result<readonly ResourceReservationInfo[], string> {
   const { role, reservation, reservations = [] } = resource;
   if (reservations.length > 0) {
@@ -171,7 +174,9 @@ function checkedReservations(
   return ok(stack);
 }
 
-/** What keeps the resource apart from others of its name, as the JSON of a Resource that has nothing else. */
+/**
+ * Returns the metadata that distinguishes resources of the same name, as the JSON of a Resource without name and value.
+ */
 function metaOf(resource: WireResource, reservations: readonly ResourceReservationInfo[]): string {
   const { disk, revocable, shared, provider_id } = resource;
   const plain =
@@ -204,7 +209,7 @@ function metaToWire(meta: string, format: ReservationFormat): Partial<WireResour
   return format === "refined" ? rest : withPlainReservation(rest, format);
 }
 
-/** A stack of more than one reservation has no plain form: the allocator keeps it from those who would need one. */
+/** A refined reservation has no plain format. The allocator never offers one to a framework that needs that format. */
 function withPlainReservation(rest: Partial<WireResource>, format: "plain" | "both"): Partial<WireResource> {
   const { reservations = [], ...others } = rest;
   const [first] = reservations;

@@ -1,4 +1,4 @@
-// A TaskStatus of the state in Mesos' shape: agents' are encoded until somebody wants their fields.
+// Converts a stored TaskStatus to Mesos' message. Statuses from agents stay encoded until their fields are needed.
 import { decodeStatus } from "../../contract/encoded-status.ts";
 import type { TaskStatus as WireStatus } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
@@ -8,11 +8,11 @@ export function statusToWire({ wire, data }: TaskStatus): WireStatus {
   const bytes = typeof wire === "string" ? Buffer.from(wire, "latin1") : wire;
   if (!(bytes instanceof Uint8Array)) return bytes as unknown as WireStatus;
   const decoded = decodeStatus({ bytes, data: data ?? null });
-  assert(decoded.ok, "a status that was checked when it came can be read", { bytes: bytes.length });
+  assert(decoded.ok, "a status that was validated on arrival can be decoded", { bytes: bytes.length });
   return decoded.value;
 }
 
-/** @param before the status from which the newer one takes over what a master does not know */
+/** @param previous the status that supplies the fields that a master cannot know */
 export function statusAfter(status: TaskStatus, before: TaskStatus | undefined): WireStatus {
   const wire = statusToWire(status);
   if (before === undefined) return wire;

@@ -1,5 +1,5 @@
-// TaskInfo: read once here into what `decide` needs. What is wrong with a task by itself is found here and told by
-// `decide`, as a TASK_ERROR.
+// Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
+// reports the error as TASK_ERROR.
 import { NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
 import { encodedTaskInfo } from "../../contract/encoded.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -14,14 +14,17 @@ const NONE: Result<Resources, string> = ok(NO_RESOURCES);
 
 interface Fault {
   readonly text: string;
-  /** Mesos looks at the resources of the whole operation first, so this fault spoils its other tasks too. */
+  /**
+   * Whether the error fails the operation's other tasks too, because Mesos validates the resources of the whole
+   * operation first.
+   */
   readonly poisons: boolean;
 }
 
 /**
- * @param role of the offers that are accepted; null if they are unknown, and the ACCEPT is refused anyway
- * @param encoded the TaskInfo as it came; made if it is not there
- * @param readResources one for all tasks of a call, which knows what it has read
+ * @param role the role of the accepted offers; null if they are unknown, in which case the ACCEPT is rejected anyway
+ * @param encoded the TaskInfo in its original encoding; encoded here if absent
+ * @param readResources a memoizing parser shared by all tasks of the call
  */
 export function taskSpec(
   info: TaskInfo,
@@ -72,7 +75,7 @@ function faultOf(
   return problem === null ? null : { text: problem, poisons: false };
 }
 
-/** What is wrong with it whoever runs it; its resources can be read. */
+/** The checks that apply with any executor. The task's resources must already have been parsed successfully. */
 export function problemOfTask(info: TaskInfo, role: string | null): string | null {
   return problemOfId(info.task_id.value) ?? problemOfTimes(info) ?? problemOfResources(info, role);
 }
@@ -86,7 +89,7 @@ function isNegative(duration: DurationInfo | undefined): boolean {
   return duration !== undefined && duration.nanoseconds < 0n;
 }
 
-/** What a task may take beyond what it asks for. */
+/** Validates the limits up to which a task may exceed its requests. */
 export function problemOfLimits({
   limits = {},
   resources = [],

@@ -1,4 +1,4 @@
-// Times: whole milliseconds in the state; nanoseconds or seconds with fractions on the wire.
+// Converts times between the state's whole milliseconds and the wire's nanoseconds or fractional seconds.
 import type { TimeInfo } from "../../contract/types.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { asMillis } from "../../kernel/ids.ts";
@@ -16,13 +16,19 @@ export function millisOfSeconds(seconds: number): Millis {
   return asMillis(Math.round(seconds * 1_000));
 }
 
-/** Milliseconds of a filter's refuse_seconds: unset or senseless = 5 s, 0 = none, at most a year. */
+/**
+ * Converts a filter's refuse_seconds to milliseconds, capped at one year. Unset or invalid means 5 s, and 0 means no
+ * filter.
+ */
 export function refuseMsOf(seconds: number | undefined): number {
   if (seconds === undefined || Number.isNaN(seconds) || seconds < 0) return REFUSE_MS_DEFAULT;
   return Math.min(Math.ceil(seconds * 1_000), REFUSE_MS_MAX);
 }
 
-/** Milliseconds of a failover_timeout; what is not positive is 0, infinity is the largest exact integer. */
+/**
+ * Converts failover_timeout to milliseconds. Non-positive values become 0, and infinity becomes the largest safe
+ * integer.
+ */
 export function failoverMsOf(seconds: number | undefined): number {
   if (seconds === undefined || !(seconds > 0)) return 0;
   return Math.min(Math.round(seconds * 1_000), Number.MAX_SAFE_INTEGER);

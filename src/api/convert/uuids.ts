@@ -1,4 +1,4 @@
-// UUIDs: bytes on the wire, lower-case hexadecimal without dashes in the state.
+// UUIDs are bytes on the wire, and lowercase hex without dashes in the state.
 
 const UUID_BYTES = 16;
 const VERSION_MAX = 5;
@@ -11,7 +11,7 @@ export function bytesOf(hex: string): Uint8Array {
   return new Uint8Array(Buffer.from(hex, "hex"));
 }
 
-/** 16 bytes with a version that exists: what Mesos takes for the uuid of a status. */
+/** Applies Mesos' check for a status UUID: 16 bytes with a known version. */
 export function isUuid(bytes: Uint8Array): boolean {
   const version = (bytes[6] ?? 0) >> 4;
   return bytes.byteLength === UUID_BYTES && version >= 1 && version <= VERSION_MAX;

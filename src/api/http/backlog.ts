@@ -1,19 +1,22 @@
-// What all who read from this master have not read yet, streams and long answers alike. Bytes that several wait for count
-// once. There is one bound for all of them together: when it is reached, whoever has read nothing for the longest time is cut off.
+// Tracks the unsent bytes of all streams and long responses. Bytes shared by several clients count once. When the total
+// exceeds the limit, the client that has been stalled longest is disconnected.
 import type { Tracer } from "../../kernel/ports.ts";
 import { TURN_BYTES_MAX } from "../limits.ts";
 
 export interface Reader {
-  /** For the log. */
+  /** Describes the reader in log messages. */
   readonly what: string;
-  /** Of the answer or state that it began with; one such may be held beside the bound. Bytes. */
+  /** The size of the response or initial state. The largest of these is allowed on top of the limit. */
   readonly answerBytes: number;
   readonly unsentBytes: number;
-  /** Of the backlog's count of moves, when it took something last, or when it began to be behind. */
+  /** The backlog's progress counter when the reader last consumed data or first fell behind. */
   readonly movedAt: number;
-  /** Hands some of what waits to its connection. @returns how many bytes */
+  /**
+   * Writes some queued data to the connection.
+   * @returns the number of bytes written
+   */
   takeTurn(): number;
-  /** It gets nothing more, and frees what it holds. */
+  /** Disconnects the reader and frees its queued data. */
   cut(reason: string): void;
 }
 
@@ -21,9 +24,9 @@ export class Backlog {
   readonly #bytesMax: number;
   readonly #tracer: Tracer;
   readonly #readers = new Set<Reader>();
-  /** How many wait for each piece. */
+  /** The reference count of each queued piece. */
   readonly #held = new Map<Uint8Array, number>();
-  /** Who has more for its connection than a little, in the order in which they come to it. */
+  /** Readers with a lot of data to send, in round-robin order. */
   readonly #inLine = new Set<Reader>();
   #bytes = 0;
   #moves = 0;
@@ -38,19 +41,22 @@ export class Backlog {
     return this.#bytes;
   }
 
-  /** The reader is behind. @returns when that is */
+  /**
+   * Registers a reader that has unsent data.
+   * @returns the current progress counter
+   */
   enter(reader: Reader): number {
     this.#readers.add(reader);
     return this.move();
   }
 
-  /** It has read everything, or has gone. */
+  /** Removes a reader that has caught up or disconnected. */
   leave(reader: Reader): void {
     this.#readers.delete(reader);
     this.#inLine.delete(reader);
   }
 
-  /** Many long answers at once must not take a whole turn of the loop: readers take turns in one of the next. */
+  /** Schedules the reader for a later event-loop tick, so that many long responses cannot monopolize one tick. */
   queue(reader: Reader): void {
     this.#inLine.add(reader);
     if (this.#isAsked) return;
@@ -96,13 +102,13 @@ export class Backlog {
       const slowest = this.#slowest();
       if (slowest === null) return;
       const { what, unsentBytes } = slowest;
-      this.#tracer.warn("reader cut off: all readers together are too far behind, and it the longest", {
+      this.#tracer.warn("disconnected the slowest reader: the total of unsent bytes exceeds the limit", {
         what,
         unsentBytes,
         allUnsentBytes: this.#bytes,
       });
       this.leave(slowest);
-      slowest.cut("all readers together are too far behind");
+      slowest.cut("the total of unsent bytes exceeds the limit");
     }
   }
 

@@ -1,4 +1,4 @@
-// From a request of a v1 API to its decoded call: method, content type and body, in the order in which Mesos looks.
+// Decodes a call to a v1 API, checking the method, content type and body in Mesos' order.
 import type { IncomingMessage } from "node:http";
 import type { EncodedForms } from "../../contract/codec.ts";
 import { type Body, readBody } from "../../contract/request-body.ts";
@@ -13,10 +13,10 @@ export interface DecodedCall<Call> {
   readonly bodyBytes: number;
 }
 
-/** What a request is: a call, the reply that refuses it, or null if the client has gone. */
+/** The decoded call, the reply that rejects it, or null if the client has disconnected. */
 export type Decoded<Call> = DecodedCall<Call> | Reply | null;
 
-/** For calls of operators, whose bodies are files that people wrote. */
+/** For operator calls. Their bodies are often hand-written files, so JSON is checked for valid UTF-8. */
 export async function decodeCall<Call>(
   type: MessageType<Call>,
   request: IncomingMessage,
@@ -29,18 +29,18 @@ export async function decodeCall<Call>(
   return (isJson ? refusalOfText(body) : null) ?? callOf(type, request, body, limits);
 }
 
-/** A role's name that is not understood would be another role. */
+/** Rejects invalid UTF-8, which would otherwise silently change a name such as a role's. */
 export function refusalOfText(body: Body): Reply | null {
   const line = body.kind === "whole" ? lineNotText(body.bytes) : null;
   return line === null ? null : badRequest(`The body is not UTF-8 (line ${line})`);
 }
 
-/** Looked at before the body is read. */
+/** Runs before the body is read. */
 export function refusalOfMethod({ method = "" }: IncomingMessage): Reply | null {
   return method === "POST" ? null : methodNotAllowed("POST", method);
 }
 
-/** @param forms is given the encoded forms of the messages that it asks for */
+/** @param forms collects the original encodings of the message types that it selects */
 export function callOf<Call>(
   type: MessageType<Call>,
   request: IncomingMessage,

@@ -1,28 +1,29 @@
-// Replies in gzip for those who ask for it. Of long ones each part is compressed once, however many answers have it: by the thread
-// that has built it, or else here, one at a time, for the log's writes need the same pool of threads.
+// Compresses replies with gzip for clients that accept it. Each page of a long reply is compressed once and then
+// shared, either by the thread that built it or here. Here, replies are compressed one at a time, because log writes
+// use the same thread pool.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { lengthOf, type Pieces } from "../../contract/composed.ts";
 import { gzipped, isWorthGzip } from "../../contract/gzip.ts";
 import { gzipOf, type Packed, packedElsewhere } from "../../contract/packed-pieces.ts";
 import type { LongBody, Reply } from "./reply.ts";
 
-/** What is shorter is made anew for each answer, and compressed together with its neighbours. Bytes. */
+/** Smaller pieces differ between responses, so they are compressed together with their neighbors. Bytes. */
 const PART_BYTES_MIN = 4_096;
 
 export class Compressor {
   readonly #packedBefore: (part: Uint8Array) => Packed | undefined;
   readonly #parts = new WeakMap<Uint8Array, Packed>();
   readonly #made = new WeakMap<Pieces, Promise<Pieces | null>>();
-  /** Of short ones: open pages are given the same. */
+  /** Caches short bodies, because several web UI clients receive the same buffer. */
   readonly #madeShort = new WeakMap<Uint8Array, Promise<Uint8Array>>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  /** @param packedBefore what another thread has compressed already */
+  /** @param findPrecompressed returns a piece's compressed form if another thread has produced it */
   constructor(packedBefore: (part: Uint8Array) => Packed | undefined = () => undefined) {
     this.#packedBefore = packedBefore;
   }
 
-  /** The reply as it is, at once, for most. */
+  /** Returns most replies unchanged and synchronously. */
   of(response: ServerResponse, reply: Reply): Reply | Promise<Reply> {
     const { method, headers } = response.req;
     const { status, body } = reply;
@@ -47,7 +48,10 @@ export class Compressor {
     return { ...reply, headers: encodedHeaders(reply, compressed), body: { pieces: compressed, backlog } };
   }
 
-  /** Null if the client has gone before its turn: whoever has waited for the same gets it as it is. */
+  /**
+   * Queues the compression. Resolves to null if the client disconnected first; other clients waiting for it then get
+   * the body uncompressed.
+   */
   #inTurn(response: ServerResponse, pieces: Pieces): Promise<Pieces | null> {
     const made = this.#turn.then(() => {
       if (!response.destroyed) return this.#gzipped(pieces);

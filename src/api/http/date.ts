@@ -1,7 +1,7 @@
-// The Date header: formatted once a second.
+// The Date header, formatted at most once per second.
 import type { Clock } from "../../kernel/ports.ts";
 
-/** Gives the current time as HTTP writes it (RFC 9110, section 5.6.7). */
+/** Returns a function that gives the current time in HTTP's format (RFC 9110, section 5.6.7). */
 export function httpDate(clock: Clock): () => string {
   let second = -1;
   let formatted = "";

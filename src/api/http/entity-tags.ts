@@ -1,20 +1,22 @@
-// Tags of long answers (ETag), so that whoever has an answer already hears just that. What an answer is made of is kept between
-// reads: the same memory is the same content, and need not be read again.
+// Adds ETags to long responses and handles If-None-Match. Cached pages are immutable, so a page is hashed by the
+// identity of its buffer rather than by its contents.
 import { createHash, randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Pieces } from "../../contract/composed.ts";
 import type { Reply } from "./reply.ts";
 
-/** What is shorter is made anew each time, and read. */
+/** Pieces up to this size are rebuilt for each response, so their contents are hashed. */
 const READ_BYTES_MAX = 4_096;
 
 export class EntityTags {
-  /** Another process has other memory. */
+  /** Salts the tags, because buffer identities are unique only within a process. */
   readonly #process: string = randomUUID();
   readonly #numbers: WeakMap<ArrayBufferLike, number> = new WeakMap();
   #next = 0;
 
-  /** The reply with its tag, or that nothing is new; any other reply as it is. */
+  /**
+   * Returns a long reply with its ETag, or 304 if the client has that version. Other replies are returned unchanged.
+   */
   of({ method, headers }: IncomingMessage, reply: Reply): Reply {
     const { status, body } = reply;
     if (method !== "GET" || status !== 200 || typeof body === "string" || body instanceof Uint8Array)

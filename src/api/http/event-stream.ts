@@ -1,5 +1,5 @@
-// A response that never ends by itself: RecordIO records, each in one HTTP chunk. A reader that falls too far behind is
-// dropped, so that it costs a bounded amount of memory and delays nobody.
+// A streaming response of RecordIO records, one per HTTP chunk. A client that falls too far behind is disconnected,
+// which bounds its memory use and keeps it from delaying others.
 import type { ServerResponse } from "node:http";
 import { lengthOf, type Pieces } from "../../contract/composed.ts";
 import { SEND_WINDOW_BYTES, STREAM_ENDING_MS_MAX } from "../limits.ts";
@@ -7,24 +7,24 @@ import type { Backlog } from "./backlog.ts";
 import { writeHead } from "./reply.ts";
 import { SendQueue } from "./send-queue.ts";
 
-/** Around the data of a chunk: its length in hexadecimal digits, and two line ends. */
+/** The overhead of a chunk: its length in hex and two line endings. */
 const CHUNK_FRAMING_BYTES_MAX = 12;
 
-/** A record that is written straight into the memory in which it leaves. */
+/** A record that serializes itself directly into the output buffer. */
 export interface RecordSource {
   readonly byteLength: number;
-  /** @returns where it ends */
+  /** @returns the end offset */
   write(memory: Buffer, start: number): number;
 }
 
 export interface EventStreamOptions {
   readonly response: ServerResponse;
   readonly backlog: Backlog;
-  /** Whose it is, for the log. */
+  /** Describes the stream in log messages. */
   readonly what: string;
-  /** What may wait for the reader beside the first record. Bytes. */
+  /** The limit of unsent bytes, not counting the first record. */
   readonly unsentBytesMax: number;
-  /** Called once, whoever closed; `reason` says why in a few words. */
+  /** Called once, whichever side closed the stream, with a short reason. */
   onClosed(reason: string): void;
 }
 
@@ -35,10 +35,10 @@ export class EventStream {
   private opened = false;
   private closed = false;
   private ending = false;
-  /** Records of this turn: together they are one write. */
+  /** The records of the current event-loop tick, which are sent in one write. */
   private gathered: (Uint8Array | RecordSource)[] = [];
   private gatheredBytes = 0;
-  /** Of answers to what the reader has asked for, since it last had read everything. */
+  /** The bytes sent in response to the client's own calls since it last caught up. */
   private askedBytes = 0;
 
   constructor(options: EventStreamOptions) {
@@ -54,7 +54,7 @@ export class EventStream {
     });
     response.on("close", () => {
       this.queue.close();
-      this.finish("client gone");
+      this.finish("client disconnected");
     });
     response.on("error", () => this.finish("connection failed"));
   }
@@ -63,12 +63,15 @@ export class EventStream {
     return this.closed;
   }
 
-  /** More waits for the reader than its connection takes at once. */
+  /** Whether the unsent data exceeds the send window. */
   get isBehind(): boolean {
     return this.queue.unsentBytes > SEND_WINDOW_BYTES;
   }
 
-  /** @param headers beside Date and Transfer-Encoding, name and value in turn @param first one record */
+  /**
+   * @param headers alternating names and values, without Date and Transfer-Encoding
+   * @param first the first record
+   */
   open(headers: readonly string[], date: string, first: Pieces): void {
     if (this.closed) return;
     const { response } = this.options;
@@ -95,13 +98,13 @@ export class EventStream {
     this.checkUnsent();
   }
 
-  /** Part of an answer to the reader's own question: however long that is, it is not what makes the reader slow. */
+  /** Sends a record that the client requested. It does not count toward the limit of unsent bytes. */
   answer(record: Uint8Array | RecordSource): void {
     this.askedBytes += record.byteLength;
     this.send(record);
   }
 
-  /** @param chunks what `chunksOf` made of records, for this stream and others */
+  /** @param chunks the output of `encodeChunks`, which may be shared with other streams */
   sendChunks(chunks: Uint8Array): void {
     if (this.closed || !this.opened) return;
     this.release();
@@ -109,7 +112,7 @@ export class EventStream {
     this.checkUnsent();
   }
 
-  /** Ends the response in good order; what was sent before still arrives. */
+  /** Ends the response gracefully: queued records are still delivered. */
   end(): void {
     if (this.closed) return;
     const { response } = this.options;
@@ -120,7 +123,7 @@ export class EventStream {
     if (this.queue.unsentBytes === 0) this.endIfAsked();
   }
 
-  /** Breaks the connection: nothing more arrives. */
+  /** Destroys the connection and discards queued records. */
   drop(reason: string): void {
     if (this.closed) return;
     this.finish(reason);
@@ -148,7 +151,7 @@ export class EventStream {
     if (gathered.length > 0 && !this.closed) this.queue.push(chunksOf(gathered));
   }
 
-  /** Without a socket the response waits for an earlier one on its connection, and Node keeps what it is given. */
+  /** A pipelined response has no socket until the earlier responses finish, so Node buffers what is written. */
   private wait(first: Pieces): void {
     const { response } = this.options;
     for (const piece of first.slice(0, -1)) response.write(piece);
@@ -162,12 +165,12 @@ export class EventStream {
   }
 }
 
-/** One chunk in pieces. */
+/** Frames the pieces as one chunk without copying them. */
 function asChunk(pieces: Pieces, length: number): Pieces {
   return [Buffer.from(`${length.toString(16)}\r\n`), ...pieces, Buffer.from("\r\n")];
 }
 
-/** As Node would write them, but for all records in one piece instead of several pieces for each. */
+/** Encodes each record as an HTTP chunk, all in one buffer. Node would use several writes per record. */
 export function chunksOf(records: readonly (Uint8Array | RecordSource)[]): Uint8Array {
   let size = 0;
   for (const { byteLength } of records) size += CHUNK_FRAMING_BYTES_MAX + byteLength;

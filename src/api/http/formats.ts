@@ -1,5 +1,4 @@
-// The two encodings of the v1 APIs: which one a request has and which one its answer gets, and the codecs behind one
-// name each.
+// The two encodings of the v1 APIs, JSON and protobuf: content negotiation and codecs.
 import {
   decodeJson,
   decodeProtobuf,
@@ -21,13 +20,13 @@ export const CONTENT_TYPES: Readonly<Record<Format, string>> = {
   protobuf: "application/x-protobuf",
 };
 
-/** Only the exact names are known: with a parameter behind it a type is unknown, as in Mesos. */
+/** As in Mesos, the content type must match exactly, without parameters. */
 export function formatOfBody(contentType: string): Format | null {
   if (contentType === CONTENT_TYPES.json) return "json";
   return contentType === CONTENT_TYPES.protobuf ? "protobuf" : null;
 }
 
-/** JSON if the client takes it, else protobuf if it takes that; weights do not count. Null if it takes neither. */
+/** Prefers JSON over protobuf and ignores q-values. Returns null if the client accepts neither. */
 export function formatOfAnswer(accept: string | undefined): Format | null {
   if (accept === undefined) return "json";
   const ranges = accept.split(",").map((range) => (range.split(";", 1)[0] ?? "").trim());
@@ -40,8 +39,8 @@ function covers(type: string): (range: string) => boolean {
 }
 
 /**
- * The error is the text of a 400.
- * @param forms is given the encoded forms that it asks for, if the message came in protobuf
+ * The error is the body of a 400 response.
+ * @param forms collects the original encodings of the message types that it selects; protobuf only
  */
 export function decode<Message>(
   type: MessageType<Message>,
@@ -56,7 +55,7 @@ export function encode<Message>(type: MessageType<Message>, format: Format, mess
   return format === "json" ? Buffer.from(encodeJson(type, message)) : encodeProtobuf(type, message);
 }
 
-/** One RecordIO record in one piece of memory, which makes it one HTTP chunk. */
+/** Encodes a RecordIO record into one buffer, so that it becomes one HTTP chunk. */
 export function encodeAsRecord<Message>(
   type: MessageType<Message>,
   format: Format,
@@ -67,7 +66,7 @@ export function encodeAsRecord<Message>(
     : encodeRecord(encodeProtobuf(type, message));
 }
 
-/** The message as one RecordIO record. A long one keeps its pieces, which others may have too. */
+/** Frames a message as a RecordIO record. The pieces of a long message are not copied, because they may be shared. */
 export function recordOf(message: Pieces): Pieces {
   const length = lengthOf(message);
   const record = [Buffer.from(`${length}\n`), ...message];

@@ -1,5 +1,5 @@
-// Answers as data, and the one place that writes them. Headers stand in the order in which Mesos sends them: text has
-// Content-Type before Content-Length, a legacy endpoint's JSON the other way round.
+// HTTP responses as values, and the function that writes them. Headers are in Mesos' order: text has Content-Type
+// before Content-Length, and the JSON of legacy endpoints has the reverse.
 import type { ServerResponse } from "node:http";
 import { lengthOf, type Pieces } from "../../contract/composed.ts";
 import { whenHeard } from "../../contract/request-body.ts";
@@ -9,12 +9,12 @@ import { SendQueue } from "./send-queue.ts";
 
 export interface Reply {
   readonly status: number;
-  /** Names and values in turn, without Date. */
+  /** Alternating names and values, without Date. */
   readonly headers: readonly string[];
   readonly body: string | Uint8Array | LongBody;
 }
 
-/** Sent as its reader takes it. */
+/** A body that is streamed as fast as the client reads it. */
 export interface LongBody {
   readonly pieces: Pieces;
   readonly backlog: Backlog;
@@ -22,12 +22,12 @@ export interface LongBody {
 
 const TEXT = "text/plain; charset=utf-8";
 
-/** Nothing but a status. */
+/** A response without a body. */
 export function empty(status: number): Reply {
   return { status, headers: ["Content-Length", "0"], body: "" };
 }
 
-/** @param before headers that come ahead of the content's, name and value in turn */
+/** @param before headers to send before the content headers, as alternating names and values */
 export function text(status: number, body: string, before: readonly string[] = []): Reply {
   return {
     status,
@@ -61,7 +61,7 @@ export function longLegacyJson({ pieces, backlog }: LongBody, jsonp: string | nu
   return legacyReply({ pieces: wrapped, backlog }, lengthOf(wrapped), jsonp);
 }
 
-/** JSON of a legacy endpoint, wrapped into a call of `jsonp` if that is asked for. */
+/** JSON of a legacy endpoint, wrapped in a call to `jsonp` if that is given. */
 export function legacyJson(json: string, jsonp: string | null): Reply {
   const body = Buffer.from(jsonp === null ? json : `${jsonp}(${json});`);
   return legacyReply(body, body.byteLength, jsonp);
@@ -77,14 +77,14 @@ export function redirect(location: string): Reply {
   return { status: 307, headers: ["Location", location, "Content-Length", "0"], body: "" };
 }
 
-/** @param allowed one method, or several with `, ` between them */
+/** @param allowed one method, or several separated by `, ` */
 export function methodNotAllowed(allowed: string, received: string): Reply {
   const quoted = allowed.replaceAll(", ", "', '");
   const body = `405 Method Not Allowed. Expecting one of { '${quoted}' }, but received '${received}'.`;
   return text(405, body, ["Allow", allowed]);
 }
 
-/** @param limit name of the limit */
+/** @param limit the name of the exceeded limit */
 export function tooLarge(bytesMax: number, limit = "REQUEST_BODY_BYTES_MAX"): Reply {
   return text(413, `The body exceeds ${bytesMax} bytes (${limit})`);
 }
@@ -101,7 +101,7 @@ export function notFound(): Reply {
   return text(404, "404 Not Found.");
 }
 
-/** Writes the reply; nothing happens if the client has gone or has been answered. */
+/** Writes the reply, unless the client has disconnected or already has a response. */
 export function send(response: ServerResponse, reply: Reply, date: string): void {
   whenHeard(response.req, () => write(response, reply, date));
 }
@@ -129,7 +129,7 @@ function flow(response: ServerResponse, { pieces, backlog }: LongBody): void {
   queue.start();
 }
 
-/** Date first, then the headers as they are, without the ones that Node would add. */
+/** Writes Date followed by the given headers, and suppresses the headers that Node would add. */
 export function writeHead(
   response: ServerResponse,
   status: number,

@@ -1,15 +1,15 @@
-// Bytes on their way to one reader, handed to its connection as that takes them: a little in each turn, so that a quick
-// reader of a long answer holds nobody up, and a slow one keeps no more than references to pieces that others may share.
+// The queue of bytes for one client, written with backpressure and in small portions per event-loop tick. A fast client
+// of a long response cannot delay others, and a slow client holds only references to shared pieces.
 import { LONG_BODY_BYTES, SEND_WINDOW_BYTES } from "../limits.ts";
 import type { Backlog, Reader } from "./backlog.ts";
 
 export interface SendQueueOptions {
   readonly backlog: Backlog;
-  /** For the log. */
+  /** Describes the client in log messages. */
   readonly what: string;
-  /** @param done called later, when the connection has taken the bytes */
+  /** @param done called asynchronously once the connection has accepted the bytes */
   write(bytes: Uint8Array, done: () => void): void;
-  /** Nothing that was pushed waits any longer. */
+  /** Called when all queued data has been sent. */
   onEmpty?(): void;
   onCut(reason: string): void;
 }
@@ -17,7 +17,7 @@ export interface SendQueueOptions {
 export class SendQueue implements Reader {
   readonly #options: SendQueueOptions;
   #queue: Uint8Array[] = [];
-  /** Those in the queue before it are with the connection, or through it. */
+  /** The index of the first piece not yet written to the connection. */
   #next = 0;
   #firstUnsent = 0;
   #writingBytes = 0;
@@ -35,7 +35,7 @@ export class SendQueue implements Reader {
     return this.#options.what;
   }
 
-  /** The connection is there. */
+  /** Starts writing once the connection is available. */
   start(): void {
     this.#isStarted = true;
     this.#goOn();
@@ -63,7 +63,7 @@ export class SendQueue implements Reader {
     return this.#writingBytes - before;
   }
 
-  /** The connection has gone: nothing waits for it any longer. */
+  /** Discards the queue after the connection has closed. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -78,7 +78,7 @@ export class SendQueue implements Reader {
     this.#options.onCut(reason);
   }
 
-  /** A little leaves at once. */
+  /** Writes small amounts immediately and schedules larger ones. */
   #goOn(): void {
     if (!this.#isStarted || this.#isClosed || this.#next === this.#queue.length) return;
     if (this.unsentBytes <= LONG_BODY_BYTES) this.takeTurn();

@@ -1,11 +1,12 @@
-// The cluster in Prometheus' form: the same on every master, but for what has happened since each began.
+// Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
+// process.
 import { counter, type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
 import type { CountsByState } from "../../master/counts/task-counts.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import type { Gathered } from "./gathered.ts";
 
-/** Those in which a task is not over. */
+/** The non-terminal task states. */
 export const LIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
 export const END_STATES = [
   "TASK_FINISHED",
@@ -28,7 +29,7 @@ export function clusterFamilies(gathered: Gathered): readonly Family[] {
   ];
 }
 
-/** `running` */
+/** `TASK_RUNNING` becomes `running`. */
 export function shortName(state: TaskStateName): string {
   return state.slice("TASK_".length).toLowerCase();
 }
@@ -38,20 +39,20 @@ function agentFamilies({ counts, state }: Gathered): readonly Family[] {
   return [
     gauge(
       "tepui_agents",
-      "Agents by state; a deactivated one is connected and gets no new tasks.",
+      "Agents by state; a deactivated agent is connected but gets no new tasks.",
       by("state", kinds),
     ),
     gauge("tepui_agents_draining", "Agents that are being drained.", state.draining.size),
     counter(
       "tepui_agents_registered_total",
-      "Registrations of agents that are new, and of such that come again.",
+      "Agent registrations (new) and reregistrations (again).",
       [
         [{ kind: "new" }, registered],
         [{ kind: "again" }, reregistered],
       ],
     ),
     counter("tepui_agents_lost_total", "Agents that became unreachable.", lost.completed),
-    counter("tepui_agents_removed_total", "Agents that will not come back, by cause.", by("cause", removed)),
+    counter("tepui_agents_removed_total", "Agents removed permanently, by cause.", by("cause", removed)),
   ];
 }
 
@@ -59,15 +60,15 @@ function taskFamilies({ counts: { tasks }, nowMs }: Gathered): readonly Family[]
   const { live, ended, unreachable, launched, oldestStartingSince } = tasks;
   const waits = oldestStartingSince === null ? 0 : Math.max(0, nowMs - oldestStartingSince) / 1_000;
   return [
-    gauge("tepui_tasks", "Tasks that are not over, by state.", [
+    gauge("tepui_tasks", "Non-terminal tasks, by state.", [
       ...statesOf(live, LIVE_STATES),
       [{ state: "unreachable" }, unreachable],
     ]),
     counter("tepui_tasks_launched_total", "Tasks that frameworks launched.", launched),
-    counter("tepui_tasks_ended_total", "Tasks that ended, by state.", statesOf(ended, END_STATES)),
+    counter("tepui_tasks_ended_total", "Tasks that reached a terminal state, by state.", statesOf(ended, END_STATES)),
     gauge(
       "tepui_task_start_wait_seconds",
-      "Age of the oldest task that does not run yet; 0 without one.",
+      "Age of the oldest task that is not running yet; 0 if there is none.",
       waits,
     ),
   ];
@@ -80,12 +81,12 @@ function storeFamilies({ state }: Gathered): readonly Family[] {
   return [
     gauge(
       "tepui_store_keys",
-      "Keys that a framework keeps in a store.",
+      "Keys in a framework's store.",
       each(({ entries }) => entries.size),
     ),
     gauge(
       "tepui_store_characters",
-      "Size of a store; all of one owner have a limit together.",
+      "Size of a store; the stores of one owner share a limit.",
       each(({ characters }) => characters),
     ),
   ];
@@ -94,11 +95,11 @@ function storeFamilies({ state }: Gathered): readonly Family[] {
 function offerFamilies({ counts, state }: Gathered): readonly Family[] {
   const { made, ...ended } = counts.offers.sums;
   return [
-    gauge("tepui_offers", "Offers that are not answered yet.", state.offers.size),
+    gauge("tepui_offers", "Outstanding offers.", state.offers.size),
     counter("tepui_offers_made_total", "Offers made to frameworks.", made),
     counter(
       "tepui_offers_ended_total",
-      "Offers that frameworks answered, or that were taken back.",
+      "Offers that were accepted, declined or rescinded.",
       by("outcome", ended),
     ),
   ];
@@ -119,12 +120,12 @@ function frameworkFamilies({ counts, state }: Gathered): readonly Family[] {
     ]),
     gauge(
       "tepui_framework_tasks",
-      "A framework's tasks that are not over, by state; states without any are left out.",
+      "A framework's non-terminal tasks, by state; states without tasks are omitted.",
       all.flatMap(({ labels, tasks }) => present(labels, tasks?.live)),
     ),
     counter(
       "tepui_framework_tasks_ended_total",
-      "A framework's tasks that ended, by state.",
+      "A framework's tasks that reached a terminal state, by state.",
       all.flatMap(({ labels, tasks }) => present(labels, tasks?.ended)),
     ),
     counter(
@@ -134,7 +135,7 @@ function frameworkFamilies({ counts, state }: Gathered): readonly Family[] {
     ),
     counter(
       "tepui_framework_calls_total",
-      "A framework's calls that the leader carried out.",
+      "A framework's calls that the leader processed.",
       all.flatMap(({ labels, calls }) =>
         calls === undefined ? [] : [[labels, sum(calls.values())] as const],
       ),

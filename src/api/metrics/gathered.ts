@@ -1,5 +1,5 @@
-// What monitoring is told of a master at one moment, gathered once for both of its forms. All of it is counted already or read
-// in a few steps: nothing here walks through agents or tasks.
+// A sample of a master's measurements, from which both metric formats are rendered. It uses running counts only and
+// never iterates over agents or tasks.
 import type { CallTimes } from "../../contract/metrics/call-times.ts";
 import type { DiskSpace, MachineLoad } from "../../contract/metrics/machine.ts";
 import type { Measured } from "../../kernel/durations.ts";
@@ -14,7 +14,7 @@ import type { Expiry } from "../expiries.ts";
 export interface Gathered {
   readonly leads: boolean;
   readonly uptimeMs: number;
-  /** Wall time. */
+  /** Wall-clock time. */
   readonly nowMs: number;
   readonly version: string;
   readonly status: MasterStatus;
@@ -24,37 +24,37 @@ export interface Gathered {
   readonly usage: Usage;
   readonly calls: CallTimes;
   readonly operatorStreams: number;
-  /** Bytes that slow readers have not taken. */
+  /** Bytes queued for slow clients. */
   readonly unreadBytes: number;
   readonly machine: MachineLoad;
-  /** Where the log is; null if it is not known. */
+  /** The disk that holds the log, or null if unknown. */
   readonly disk: DiskSpace | null;
   readonly watched: Watched | null;
-  /** How often this master has ended itself before, by cause. */
+  /** How often this master has exited on a fatal error, by cause. */
   readonly failures: Readonly<Record<string, number>>;
-  /** Certificates and tokens that end soon. */
+  /** Certificates and tokens that expire soon. */
   readonly expiries: readonly Expiry[];
 }
 
-/** What a master's main thread notices of itself. */
+/** Measurements of the master's main thread. */
 export interface Watched {
-  /** How late its timers are. */
+  /** The event-loop lag. */
   lag(): Measured;
-  /** How often the wall clock was set by a second or more. */
+  /** How often the wall clock jumped by a second or more. */
   clockJumps(): number;
 }
 
-/** Thousandths. */
+/** All amounts are in thousandths. */
 export interface Usage {
-  /** By tasks and executors, without what is offered. */
+  /** Used by tasks and executors, excluding offers. */
   readonly used: Scalars;
   readonly usedRevocable: Scalars;
-  /** By framework, and by role with all that are below it: what is offered to them too. */
+  /** Allocated and offered resources, by framework and by role. A role includes its descendants. */
   readonly frameworks: ReadonlyMap<FrameworkId, Scalars>;
   readonly roles: ReadonlyMap<RoleName, Scalars>;
 }
 
-/** From what the allocator keeps of each role and of each framework in a role. */
+/** Sums the allocator's totals for each role and for each framework in a role. */
 export function usageOf({ allocator }: ClusterState, { offers }: ClusterCounts): Usage {
   const [held, revocable] = [none(), none()];
   const roles = new Map<RoleName, Scalars>();

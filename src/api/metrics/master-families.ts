@@ -1,4 +1,4 @@
-// One master in Prometheus' form: its part in the group, its log, its threads, and what it is asked.
+// Prometheus metrics about one master: Raft, its log, its threads and its API calls.
 import { counter, type Family, gauge, histogram } from "../../contract/metrics/families.ts";
 import { machineFamilies } from "../../contract/metrics/machine.ts";
 import type { MemberMeasures } from "../../master/counts/measures.ts";
@@ -24,37 +24,37 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
     ({ id, match }) => [{ member: id }, Math.max(0, last - match)] as const,
   );
   return [
-    gauge("tepui_master_info", "Always 1; the labels say which master this is.", [
+    gauge("tepui_master_info", "Always 1; the labels identify this master.", [
       [{ member: status.self, version }, 1],
     ]),
-    gauge("tepui_master_leading", "1 if this master leads and takes calls.", leads ? 1 : 0),
-    gauge("tepui_raft_leader_known", "1 if this master knows who leads.", status.leader === null ? 0 : 1),
+    gauge("tepui_master_leading", "1 if this master is the leader and accepts calls.", leads ? 1 : 0),
+    gauge("tepui_raft_leader_known", "1 if this master knows the leader.", status.leader === null ? 0 : 1),
     gauge(
       "tepui_raft_impeded",
-      "1 if this master cannot lead, for it has lost data; tepui state says more.",
+      "1 if this master cannot become leader because it has lost data; see tepui state.",
       status.impediment === null ? 0 : 1,
     ),
     counter(
       "tepui_master_failures_total",
-      "How often this master ended itself since its data folder was made; disk: a write or sync failed, diverged: its state was not the leader's.",
+      "Fatal errors of this master since its data directory was created; disk: a write or sync failed, diverged: its state differed from the leader's.",
       by("cause", failures),
     ),
     gauge(
       "tepui_raft_voters",
-      "Members that vote.",
+      "Voting members.",
       status.members.filter(({ kind }) => kind === "voter").length,
     ),
-    gauge("tepui_raft_term", "Term: grows with each election.", status.term),
-    gauge("tepui_raft_last_index", "Newest entry of the log that this master knows.", last),
-    gauge("tepui_raft_commit_index", "Newest entry that is known here to be committed.", status.commitIndex),
+    gauge("tepui_raft_term", "Current Raft term.", status.term),
+    gauge("tepui_raft_last_index", "Index of the last log entry on this master.", last),
+    gauge("tepui_raft_commit_index", "Highest log index that this master knows to be committed.", status.commitIndex),
     gauge(
       "tepui_raft_follower_behind_entries",
-      "Told by the leader: entries that another master lacks.",
+      "Log entries that a follower is missing; reported by the leader.",
       behind,
     ),
     gauge(
       "tepui_log_archive_failing",
-      "1 if old parts of the log cannot be archived.",
+      "1 if archiving of old log segments is failing.",
       status.archive?.kind === "failing" ? 1 : 0,
     ),
   ];
@@ -62,12 +62,12 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
 
 function logFamilies({ log, appends, snapshotBytes }: MemberMeasures): readonly Family[] {
   return [
-    histogram("tepui_log_append_seconds", "From an append to the log until it is on the disk.", [
+    histogram("tepui_log_append_seconds", "Time from appending a log entry until it is on disk.", [
       [{}, appends],
     ]),
     counter("tepui_log_syncs_total", "Writes to the log, each with one sync.", log.batches),
-    counter("tepui_log_written_bytes_total", "Written to the log.", log.bytes),
-    gauge("tepui_log_snapshot_bytes", "Size of the newest snapshot of the cluster.", snapshotBytes),
+    counter("tepui_log_written_bytes_total", "Bytes written to the log.", log.bytes),
+    gauge("tepui_log_snapshot_bytes", "Size of the latest snapshot.", snapshotBytes),
   ];
 }
 
@@ -76,22 +76,22 @@ function workFamilies({ counts, measures, state }: Gathered): readonly Family[] 
     Object.entries(successes).map(([outcome, count]) => [{ command, outcome }, count] as const),
   );
   return [
-    counter("tepui_events_total", "Events since the cluster began.", state.eventCount),
+    counter("tepui_events_total", "Events since the cluster was bootstrapped.", state.eventCount),
     counter(
       "tepui_commands_total",
-      "Commands that this master decided while it led; an idle one changed nothing.",
+      "Commands that this master decided as leader; idle commands changed nothing.",
       outcomes,
     ),
-    gauge("tepui_commands_waiting", "Commands that are not decided yet.", measures.queued),
+    gauge("tepui_commands_waiting", "Commands waiting to be decided.", measures.queued),
     gauge(
       "tepui_entries_uncommitted",
-      "Entries of this leader that no majority has confirmed yet.",
+      "Entries of this leader that a majority has not acknowledged yet.",
       measures.inFlight,
     ),
-    histogram("tepui_allocation_cycle_seconds", "What each allocation cycle took of the main thread.", [
+    histogram("tepui_allocation_cycle_seconds", "Main-thread time per allocation cycle.", [
       [{}, measures.cycles.work],
     ]),
-    histogram("tepui_allocation_wait_seconds", "How long each allocation cycle was waited for.", [
+    histogram("tepui_allocation_wait_seconds", "Time that each allocation cycle waited before it ran.", [
       [{}, measures.cycles.waits],
     ]),
   ];
@@ -100,16 +100,16 @@ function workFamilies({ counts, measures, state }: Gathered): readonly Family[] 
 function callFamilies({ calls, operatorStreams, unreadBytes }: Gathered): readonly Family[] {
   return [
     calls.family(),
-    gauge("tepui_calls_under_way", "Calls that are not answered yet; without streams.", calls.underWay),
-    gauge("tepui_operator_streams", "Open streams of operators' events.", operatorStreams),
-    gauge("tepui_unread_bytes", "What slow readers of answers and streams have yet to take.", unreadBytes),
+    gauge("tepui_calls_under_way", "API calls in flight, excluding streams.", calls.underWay),
+    gauge("tepui_operator_streams", "Subscribers of the operator event stream.", operatorStreams),
+    gauge("tepui_unread_bytes", "Bytes of responses and streams queued for slow clients.", unreadBytes),
   ];
 }
 
 function expiryFamily({ expiries, nowMs }: Gathered): Family {
   return gauge(
     "tepui_expires_in_seconds",
-    "Time that is left to certificates of this master and to tokens and certificates of callers, of those with 30 days at most.",
+    "Time until this master's certificates, and clients' tokens and certificates, expire; only those within 30 days.",
     expiries.map(({ what, name, at }) => [{ what, name }, (at - nowMs) / 1_000] as const),
   );
 }
@@ -121,13 +121,13 @@ function threadFamilies({ watched, measures }: Gathered): readonly Family[] {
     ...(raft === null ? [] : [[{ thread: "raft" }, raft] as const]),
   ];
   return [
-    histogram("tepui_event_loop_lag_seconds", "How late the timers of a thread are.", lags),
+    histogram("tepui_event_loop_lag_seconds", "Event-loop lag of a thread.", lags),
     ...(watched === null
       ? []
       : [
           counter(
             "tepui_clock_jumps_total",
-            "How often the wall clock was set by a second or more.",
+            "Jumps of the wall clock by a second or more.",
             watched.clockJumps(),
           ),
         ]),

@@ -1,4 +1,4 @@
-// What Mesos tells of each framework by name: calls, events, offers, tasks and roles.
+// Mesos' per-framework metrics: calls, events, offers, tasks and roles.
 import type { CommandKind } from "../../master/counts/command-counts.ts";
 import type { OfferSums } from "../../master/counts/offer-counts.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
@@ -43,7 +43,7 @@ const OFFERS: readonly (readonly [string, keyof OfferSums])[] = [
   ["rescinded", "rescinded"],
 ];
 
-/** Names and values; a cluster may have a thousand frameworks, with fifty names each. */
+/** Name and value pairs. An array, because a cluster may have a thousand frameworks with fifty metrics each. */
 type Pairs = (readonly [string, number])[];
 
 export function addFramework(
@@ -71,7 +71,7 @@ export function addFramework(
   }
 }
 
-/** Each, and all of them together. */
+/** Adds one metric per kind and one for their total. */
 function addSums<Kind extends string>(
   metrics: Pairs,
   name: string,

@@ -1,5 +1,6 @@
-// A master's metrics under the names that Mesos gave them, for `/metrics/snapshot` and GET_METRICS: whatever watched Mesos reads
-// them. Names of what there is not here are left out, unless a known reader stops without them: docs/monitoring.md lists both.
+// A master's metrics under Mesos' names, for `/metrics/snapshot` and GET_METRICS, so that existing monitoring keeps
+// working. Metrics without an equivalent are omitted unless a known exporter requires them. docs/monitoring.md lists
+// both groups.
 import { dominantShare } from "../../allocator/index.ts";
 import { machineMetrics } from "../../contract/metrics/machine.ts";
 import type { Measured } from "../../kernel/durations.ts";
@@ -12,7 +13,7 @@ import { mesosTimer } from "./mesos-timers.ts";
 
 type Metrics = Readonly<Record<string, number>>;
 
-/** Sorted by name; without those of frameworks. */
+/** Sorted by name, without the per-framework metrics. */
 export function mesosMetrics(gathered: Gathered): (readonly [string, number])[] {
   const all = Object.entries({
     ...masterMetrics(gathered),
@@ -73,7 +74,7 @@ function portion(name: string, total: number, used: number): readonly (readonly 
   ];
 }
 
-/** Mesos too marks agents as unreachable and shuts none down. */
+/** The shutdown counters stay 0: like Mesos, Tepui marks agents unreachable instead of shutting them down. */
 function agentMetrics(agents: AgentCounts): Metrics {
   const { active, deactivated, disconnected, unreachable } = agents.kinds;
   const { unregistered, gone, maintenance } = agents.removed;
@@ -113,7 +114,7 @@ function taskMetrics({ counts: { tasks } }: Gathered): Metrics {
   };
 }
 
-/** Which commands each kind of message has become. */
+/** Maps Mesos' message types to command kinds. */
 const MESSAGES: Readonly<Record<string, readonly CommandKind[]>> = {
   decline_offers: ["decline"],
   executor_to_framework: ["message-framework"],
@@ -136,7 +137,7 @@ const MESSAGES: Readonly<Record<string, readonly CommandKind[]>> = {
   unregister_slave: ["unregister-agent"],
 };
 
-/** Of these it is told how many were of use. */
+/** The message types that have `valid_` and `invalid_` counters. */
 const JUDGED: Readonly<Record<string, readonly CommandKind[]>> = {
   executor_to_framework_messages: ["message-framework"],
   framework_to_executor_messages: ["message-executor"],
@@ -164,7 +165,7 @@ function messageMetrics({ counts: { commands }, calls }: Gathered): Metrics {
       }),
     ),
     "master/messages_resource_request": calls.count("scheduler", "REQUEST"),
-    // Only libmesos' drivers ever sent these, in a protocol that is not spoken here.
+    // Only libmesos' drivers send these messages, and Tepui does not implement their protocol.
     "master/messages_authenticate": 0,
     "master/messages_deactivate_framework": 0,
     "master/dropped_messages": 0,
@@ -184,7 +185,7 @@ function successes(
   return { valid, invalid };
 }
 
-/** The log is the registry here. */
+/** The Raft log takes the place of Mesos' registry. */
 function registrarMetrics({ measures, status }: Gathered): Metrics {
   const { member, inFlight } = measures;
   if (member === null) return {};
@@ -246,7 +247,7 @@ function roleMetrics({ state: { allocator } }: Gathered): Metrics {
   return metrics;
 }
 
-/** Of each framework one for each agent that it does not want to be offered now. */
+/** Counts one filter for each agent that a framework currently filters out. */
 function filtersByRole(
   clients: Iterable<{ readonly role: string; readonly filtered: ReadonlyMap<unknown, unknown> }>,
 ): readonly (readonly [string, number])[] {

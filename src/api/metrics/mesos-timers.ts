@@ -1,4 +1,4 @@
-// Durations as Mesos' metrics show them: the last one in milliseconds, and how the newest are spread.
+// Renders durations as Mesos timers: the last value in milliseconds, and percentiles of the recent values.
 import type { Measured } from "../../kernel/durations.ts";
 
 const QUANTILES = [
@@ -10,7 +10,7 @@ const QUANTILES = [
   ["p9999", 0.9999],
 ] as const;
 
-/** All 0 before the first: mesos_exporter stops at a name that is missing. */
+/** Reports zeros before the first measurement, because mesos_exporter fails on a missing name. */
 export function mesosTimer(name: string, { recent, lastMs }: Measured): Readonly<Record<string, number>> {
   const sorted = Float64Array.from(recent).sort();
   const spread = QUANTILES.map(([suffix, quantile]) => [`${name}/${suffix}`, at(sorted, quantile)]);
@@ -23,7 +23,7 @@ export function mesosTimer(name: string, { recent, lastMs }: Measured): Readonly
   };
 }
 
-/** Between two values what lies between them. */
+/** Interpolates linearly between neighboring values. */
 function at(sorted: Float64Array, quantile: number): number {
   const place = quantile * (sorted.length - 1);
   const below = sorted[Math.floor(place)] ?? 0;

@@ -1,5 +1,5 @@
-// A master's metrics in both forms. Every master answers for itself, whether anybody leads or not: so that it can be seen why
-// nobody does.
+// A master's metrics in Prometheus' and Mesos' formats. Every master serves its own, even without a leader, so that
+// operators can see why there is none.
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { Exposer, type Exposition } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
@@ -16,16 +16,16 @@ import { restsOf } from "./rests.ts";
 
 export interface MetricsSources {
   readonly basics: ApiBasics;
-  /** How many there are. */
+  /** The number of subscribers. */
   operatorStreams(): number;
   readonly backlog: Pick<Backlog, "bytes">;
-  /** Left out where nobody looks after the main thread. */
+  /** Absent if the main thread is not monitored. */
   readonly watched?: Watched;
-  /** Where the log is; left out if that is no folder of a machine. */
+  /** The directory of the log. Absent if the log is not on a real disk. */
   readonly dataFolder?: string;
-  /** How often this master has ended itself before, by cause. */
+  /** How often this master has exited on a fatal error, by cause. */
   readonly failures?: Readonly<Record<string, number>>;
-  /** Certificates and tokens that end soon. */
+  /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
 }
 
@@ -33,7 +33,7 @@ export class MasterMetrics {
   readonly calls: CallTimes = new CallTimes();
   readonly #sources: MetricsSources;
   readonly #exposer = new Exposer();
-  /** Monotonic: whoever sets the wall clock makes no master older. */
+  /** Monotonic, so that a wall clock change does not affect the uptime. */
   readonly #beganMs: number;
 
   constructor(sources: MetricsSources) {
@@ -41,7 +41,7 @@ export class MasterMetrics {
     this.#beganMs = sources.basics.clock.monotonicMs();
   }
 
-  /** Under Mesos' names. */
+  /** Returns the metrics under Mesos' names. */
   async snapshot(): Promise<readonly (readonly [string, number])[]> {
     const gathered = await this.#gather();
     const rest = restsOf(this.#sources.basics.clock);
@@ -53,7 +53,7 @@ export class MasterMetrics {
     return metrics;
   }
 
-  /** In Prometheus' text form. */
+  /** Returns the metrics in Prometheus' text format. */
   async exposition(): Promise<Exposition> {
     const gathered = await this.#gather();
     const families = [

@@ -1,17 +1,18 @@
-// The two paths at which a master's metrics are read.
+// The handlers of a master's two metrics endpoints.
 import { problemOfTimeout } from "../../contract/metrics/timeout.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
 import type { MasterMetrics } from "./metrics.ts";
 
-/** What Prometheus reads. */
+/** The Prometheus endpoint. */
 export async function expositionReply(metrics: MasterMetrics): Promise<Reply> {
   const { contentType, text: body } = await metrics.exposition();
   return message(contentType, Buffer.from(body));
 }
 
 /**
- * What reads Mesos' names. @param query its `timeout` has to be a length of time, such as `5secs`, and is never needed: all is
- * there at once
+ * Mesos' `/metrics/snapshot`.
+ * @param query its `timeout` must be a duration such as `5secs`, but has no effect: all values are available
+ * immediately
  */
 export async function snapshotReply(
   metrics: MasterMetrics,

@@ -1,4 +1,4 @@
-// Who has what in Prometheus' form: the cluster, its frameworks, and its roles against their quotas.
+// Prometheus metrics about resources: of the cluster, of each framework, and of each role with its quota.
 import { type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
 import type { Scalar, Scalars } from "../../master/counts/scalar-sums.ts";
 import { labelsOf } from "./cluster-families.ts";
@@ -6,7 +6,7 @@ import type { Gathered } from "./gathered.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-/** How each is called, and its base unit in thousandths. */
+/** Each resource's metric name, and the factor from thousandths to the metric's base unit. */
 const UNITS: readonly { readonly scalar: Scalar; readonly name: string; readonly unit: number }[] = [
   { scalar: "cpus", name: "cpus", unit: 1 / 1_000 },
   { scalar: "gpus", name: "gpus", unit: 1 / 1_000 },
@@ -20,13 +20,13 @@ export function resourceFamilies(gathered: Gathered): readonly Family[] {
   return [
     ...inUnits(
       "tepui_cluster",
-      "What agents have, what tasks use of it, and what is offered.",
+      "Resources of all agents: total, used by tasks, and offered.",
       ofCluster(gathered),
     ),
-    ...inUnits("tepui_framework", "What a framework uses and is offered.", ofFrameworks(gathered)),
+    ...inUnits("tepui_framework", "Resources allocated or offered to a framework.", ofFrameworks(gathered)),
     ...inUnits(
       "tepui_role",
-      "What a role and all below it use and are offered, and its quota.",
+      "Resources allocated or offered to a role and its descendants, and its quota.",
       ofRoles(gathered),
     ),
   ];
@@ -61,7 +61,7 @@ function ofRoles({ state: { allocator }, usage }: Gathered): Amounts {
   });
 }
 
-/** What has no amount of a kind is left out there: no limit is not a limit of 0. */
+/** Omits missing amounts, because no limit is different from a limit of 0. */
 function inUnits(owner: string, help: string, amounts: Amounts): readonly Family[] {
   return UNITS.map(({ scalar, name, unit }) => {
     const known = amounts.flatMap(([labels, { [scalar]: amount }]) =>

@@ -1,8 +1,8 @@
-// Long work cut where others may come in between.
+// Splits a long asynchronous computation into time slices.
 import type { Clock } from "../../kernel/ports.ts";
 import { ANSWER_REST_MS, ANSWER_SLICE_MS } from "../limits.ts";
 
-/** @returns to be awaited between two steps: at once, unless the slice is over */
+/** @returns a function to await between steps; it pauses only when the time slice is used up */
 export function restsOf(clock: Pick<Clock, "monotonicMs" | "after">): () => Promise<void> {
   let beganMs = clock.monotonicMs();
   return async () => {

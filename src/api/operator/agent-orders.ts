@@ -1,4 +1,4 @@
-// DEACTIVATE_AGENT, REACTIVATE_AGENT, DRAIN_AGENT and MARK_AGENT_GONE: what an operator says of one agent.
+// The operator calls DEACTIVATE_AGENT, REACTIVATE_AGENT, DRAIN_AGENT and MARK_AGENT_GONE.
 import type { Duration, MasterCall } from "../../contract/types.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
@@ -7,7 +7,7 @@ import { badRequest, empty, type Reply } from "../http/reply.ts";
 import type { OperatorExchange } from "./exchange.ts";
 
 const NANOS_PER_SECOND = 1_000_000_000n;
-/** What a DurationInfo holds. */
+/** The largest value of a DurationInfo. */
 const NANOS_MAX = 2n ** 63n - 1n;
 
 export function deactivateAgent(

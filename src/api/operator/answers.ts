@@ -1,4 +1,4 @@
-// The ways in which an operator's call is answered with a message.
+// Builders for the handlers of operator calls that return a message.
 import { COMPOSERS, type Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterResponse } from "../../contract/types.ts";
@@ -9,18 +9,18 @@ import { CONTENT_TYPES, encode, type Format } from "../http/formats.ts";
 import { longMessage, message, type Reply } from "../http/reply.ts";
 import type { CallHandler } from "./exchange.ts";
 
-/** What is this master's own and needs no confirmation. */
+/** For data local to this master, which needs no leadership confirmation. */
 export function own(respond: (context: ApiContext) => MasterResponse): CallHandler {
   return ({ context, format }) => answer(format, respond(context));
 }
 
-/** What a short look at the state gives. */
+/** For small responses that are read directly from the state. */
 export function ofState(respond: (state: ClusterState, context: ApiContext) => MasterResponse): CallHandler {
   return ({ context, format, target }) =>
     confirmed(context, answer(format, respond(context.master.state(), context)), target);
 }
 
-/** What grows with the cluster. */
+/** For lists that grow with the cluster. */
 export function listCalled(
   name: ListName,
   type: "GET_STATE" | "GET_AGENTS" | "GET_FRAMEWORKS" | "GET_EXECUTORS" | "GET_TASKS",

@@ -1,5 +1,5 @@
-// Who listens to operators' events, and what they have not been given yet. An event is encoded once per format, and what is
-// gathered is one piece of memory for all who may see everything.
+// Buffers operator events for subscribers. Each event is encoded once per format, and all subscribers without view
+// restrictions share one buffer.
 import { type Viewer, visibleTo } from "../../access/visible.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterEvent } from "../../contract/types.ts";
@@ -9,7 +9,7 @@ import { chunksOf } from "../http/event-stream.ts";
 import { encodeAsRecord, type Format } from "../http/formats.ts";
 import { isSeen, masterEvent } from "./events.ts";
 
-/** Those who get the same. */
+/** Subscribers that receive identical bytes. */
 interface Circle<Listener> {
   readonly format: Format;
   readonly viewer: Viewer | null;
@@ -19,7 +19,7 @@ interface Circle<Listener> {
 
 export interface Gathered<Listener> {
   readonly listeners: readonly Listener[];
-  /** Records in HTTP chunks. */
+  /** Records encoded as HTTP chunks. */
   readonly chunks: Uint8Array;
 }
 
@@ -31,7 +31,7 @@ export class Audience<Listener> {
     return this.#circles.size === 0;
   }
 
-  /** @param viewer null for one who may see everything; else its own */
+  /** @param viewer the subscriber's own filter, or null if it may view everything */
   join(listener: Listener, format: Format, viewer: Viewer | null): void {
     const circle = this.#circles.get(viewer ?? format) ?? {
       format,
@@ -61,7 +61,7 @@ export class Audience<Listener> {
     }
   }
 
-  /** What has been told since it was taken last. */
+  /** Returns and clears the events published since the last call. */
   take(): readonly Gathered<Listener>[] {
     return [...this.#circles.values()]
       .filter(({ records }) => records.length > 0)

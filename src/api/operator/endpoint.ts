@@ -1,5 +1,5 @@
-// POST /api/v1: reads an operator's call, holds it against its row of the table and hands it to what carries it out. The checks
-// stand in Mesos' order.
+// The operator API, POST /api/v1: decodes and validates a call, authorizes it and passes it to its handler. The checks
+// run in Mesos' order.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MASTER_CALLS, type Named } from "../../contract/master-calls.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -28,7 +28,7 @@ export class OperatorEndpoint {
     this.streams = streams;
   }
 
-  /** Null when a stream answers, and when the client has gone. */
+  /** Returns null if the response is a stream or the client has disconnected. */
   async handle(
     request: IncomingMessage,
     response: ServerResponse,
@@ -36,7 +36,7 @@ export class OperatorEndpoint {
   ): Promise<Reply | null> {
     const target = request.url ?? "/";
     const query = new URLSearchParams(target.split("?").slice(1).join("?"));
-    // Which call it is stands in the body.
+    // Only the body says whether the call can be served by a follower.
     const refusal = query.get("from") === "here" ? null : refusalUnlessLeading(this.context, target);
     const decoded = refusal ?? (await decodeCall(messageTypes.MasterCall, request, this.context.limits));
     if (decoded === null || "status" in decoded) return decoded;
@@ -53,7 +53,7 @@ export class OperatorEndpoint {
     return await carryOut({ context, streams, response, target, caller, format }, type, call, age.value);
   }
 
-  /** A call that an older path stands for: it answers no message. */
+  /** Executes a call on behalf of a legacy endpoint. Such calls return no message. */
   async order(
     { response, target, caller }: Pick<OperatorExchange, "response" | "target" | "caller">,
     call: MasterCall & { readonly type: Named<MasterCallType> },
@@ -63,7 +63,7 @@ export class OperatorEndpoint {
   }
 }
 
-/** Whoever may not do it hears so, whatever else is wrong with it. */
+/** Authorizes the call before its handler validates it. */
 async function carryOut(
   exchange: OperatorExchange,
   type: Named<MasterCallType>,
@@ -78,7 +78,7 @@ async function carryOut(
   if (refusal !== null) return refusal;
   context.watch?.("operator", type, response);
   const eyes = eyesUnlessAll(context, caller, row);
-  // Streams are sent as they are.
+  // Streams are not compressed.
   const isPacked = row.answer === "message" && wantsGzip(response.req);
   const reads = context.reads.in({ eyes, ageMsMax, isPacked });
   const own = { ...context, reads, master: askedBy(context.master, caller) };
@@ -91,7 +91,7 @@ function typeOf({ type }: MasterCall): Named<MasterCallType> | null {
   return type === undefined || type === "UNKNOWN" ? null : type;
 }
 
-/** The part is called as the call is. */
+/** The call's payload field is its type in lowercase. */
 function isPartMissing(type: Named<MasterCallType>, call: MasterCall): boolean {
   return MASTER_CALLS[type].part === "needed" && !Object.hasOwn(call, type.toLowerCase());
 }

@@ -1,4 +1,4 @@
-// From what the cluster tells operators to the event on their streams.
+// Converts the cluster's operator events to the messages of the operator event stream.
 import { type Viewer, visibleTo } from "../../access/visible.ts";
 import { COMPOSERS, type Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -10,7 +10,7 @@ import { decode, encodeAsRecord, type Format, recordOf } from "../http/formats.t
 import { HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 import { agentView, frameworkEventView, frameworkInfo, taskBasics } from "./views.ts";
 
-/** The event, or null if the agent that it tells of is gone again. */
+/** Returns null if the event's agent has been removed since. */
 export function masterEvent(event: OperatorEvent, state: ClusterState): MasterEvent | null {
   switch (event.kind) {
     case "task-added": {
@@ -42,7 +42,7 @@ export function masterEvent(event: OperatorEvent, state: ClusterState): MasterEv
   }
 }
 
-/** Events of agents are for everybody. */
+/** Agent events are visible to every subscriber. */
 export function isSeen(viewer: Viewer, event: MasterEvent): boolean {
   const { task_added, task_updated, framework_added, framework_updated, framework_removed } = event;
   const task = task_added?.task ?? task_updated;
@@ -54,7 +54,10 @@ export function isSeen(viewer: Viewer, event: MasterEvent): boolean {
   return Object.values(visibleTo(viewer, lists) as typeof lists).every((list) => list.length > 0);
 }
 
-/** The first record for one who may not see everything. @throws Error if it cannot be read again */
+/**
+ * Filters the SUBSCRIBED record for a subscriber with view restrictions.
+ * @throws Error if the record cannot be decoded
+ */
 export function seenRecord(viewer: Viewer, format: Format, record: Pieces): Pieces {
   const bytes = Buffer.concat(record);
   const event = decode(messageTypes.MasterEvent, format, bytes.subarray(bytes.indexOf("\n") + 1));
@@ -62,7 +65,10 @@ export function seenRecord(viewer: Viewer, format: Format, record: Pieces): Piec
   return [encodeAsRecord(messageTypes.MasterEvent, format, visibleTo(viewer, event.value) as MasterEvent)];
 }
 
-/** One record. @param get_state the state as it is within GET_STATE too */
+/**
+ * Builds the SUBSCRIBED record.
+ * @param get_state the encoded state, as in GET_STATE
+ */
 export function subscribedRecord(format: Format, get_state: Pieces): Pieces {
   const composer = COMPOSERS[format];
   const head = { heartbeat_interval_seconds: HEARTBEAT_INTERVAL_MS / 1_000 };

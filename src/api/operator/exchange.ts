@@ -1,4 +1,4 @@
-// One call of an operator on its way: what its handler gets.
+// The request context that the handler of an operator call receives.
 import type { ServerResponse } from "node:http";
 import type { Caller } from "../../contract/permissions.ts";
 import type { MasterCall } from "../../contract/types.ts";
@@ -14,11 +14,11 @@ export interface OperatorExchange {
   /** Path and query, for redirects. */
   readonly target: string;
   readonly caller: Caller | null;
-  /** Of the answer. */
+  /** The format of the response. */
   readonly format: Format;
 }
 
-/** Null when a stream answers. */
+/** Returns null if the response is a stream. */
 export type CallHandler = (
   exchange: OperatorExchange,
   call: MasterCall,

@@ -1,5 +1,5 @@
-// What carries out each call of an operator. How it is read, what it needs and what it answers stand in its row
-// of the table, src/contract/master-calls.ts.
+// The handler of each operator call. The table of master calls in src/contract declares each call's payload,
+// permissions and response type.
 import { listFiles, readPiece } from "../../contract/file-answers.ts";
 import type { Named } from "../../contract/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
@@ -30,7 +30,7 @@ export const CALL_HANDLERS: Readonly<Record<Named<MasterCallType>, CallHandler>>
     const flags = Object.entries(context.flags).map(([name, value]) => ({ name, value }));
     return { type: "GET_FLAGS", get_flags: { flags } };
   }),
-  /** This master's own view: not confirmed. */
+  /** Local to this master, so leadership is not confirmed. */
   GET_METRICS: async ({ context, format }) => {
     const metrics = (await context.metrics.snapshot()).map(([name, value]) => ({ name, value }));
     return answer(format, { type: "GET_METRICS", get_metrics: { metrics } });

@@ -1,4 +1,4 @@
-// The maintenance calls of operators, in the words of Mesos; the legacy endpoints say the same.
+// The operator API's maintenance calls, with Mesos' error messages. The legacy endpoints use them too.
 import type {
   InverseOfferStatus,
   MachineID,
@@ -16,7 +16,7 @@ import { machineFromWire, windowsFromWire } from "../convert/maintenance.ts";
 import { timeInfo } from "../convert/times.ts";
 import { badRequest, empty, type Reply } from "../http/reply.ts";
 
-/** With what frameworks have answered about the agents of machines that are to be down. */
+/** Includes the frameworks' responses to the inverse offers for draining machines. */
 export function maintenanceStatus({ maintenance, agents }: ClusterState): MaintenanceClusterStatus {
   const answers = new Map<string, InverseOfferStatus[]>();
   for (const [agentId, frameworkId, { answer }] of pairsOf(maintenance.inverse)) {

@@ -1,5 +1,5 @@
-// What an operator's call touches, object by object, for the permissions that its row names. A call that is not here needs
-// them for whatever there is.
+// Lists the objects that each operator call must be authorized for. A call that is not listed requires its permissions
+// on all objects.
 import { workloadsOf } from "../../access/workloads.ts";
 import type { Named } from "../../contract/master-calls.ts";
 import type { Need, Permission, Subject } from "../../contract/permissions.ts";
@@ -60,7 +60,10 @@ export function frameworkSubject({ id, spec }: Framework): Subject {
   };
 }
 
-/** A call that names nothing is asked about as a whole: it is refused for what is wrong with it only to who may make it. */
+/**
+ * A call that names no object is authorized for all objects, so that only an authorized client sees its validation
+ * error.
+ */
 function forEach(permission: Permission, subjects: readonly Subject[]): readonly Need[] {
   return (subjects.length === 0 ? [{}] : subjects).map((subject) => ({ permission, subject }));
 }
@@ -73,7 +76,7 @@ function isReserved({ role = "*", reservations = [] }: Resource): boolean {
   return reservations.length > 0 || role !== "*";
 }
 
-/** The innermost reservation, in either of its forms. */
+/** Uses the innermost reservation, in either reservation format. */
 function reservationOf({ role = "*", reservation, reservations = [] }: Resource): Subject {
   const innermost = reservations.at(-1) ?? { ...reservation, role };
   const { principal } = innermost;

@@ -1,5 +1,5 @@
-// RESERVE_RESOURCES, UNRESERVE_RESOURCES, CREATE_VOLUMES, DESTROY_VOLUMES, GROW_VOLUME and SHRINK_VOLUME, in the words
-// of Mesos; the legacy endpoints say the same. And the operations that frameworks wait for (GET_OPERATIONS).
+// The operator calls RESERVE_RESOURCES, UNRESERVE_RESOURCES, CREATE_VOLUMES, DESTROY_VOLUMES, GROW_VOLUME,
+// SHRINK_VOLUME and GET_OPERATIONS, with Mesos' error messages. The legacy endpoints use them too.
 import type { ConversionType } from "../../allocator/index.ts";
 import type {
   MasterCall,
@@ -27,7 +27,7 @@ interface AgentOperation {
 }
 
 export function growVolume(exchange: OperatorExchange, { grow_volume }: MasterCall): Reply | Promise<Reply> {
-  if (grow_volume === undefined) return badRequest("No volume is named");
+  if (grow_volume === undefined) return badRequest("No volume is specified");
   const { agent_id, volume, addition } = grow_volume;
   const wire = { type: "GROW_VOLUME", operationId: null, volume, addition } as const;
   return operate(exchange.context, agent_id?.value ?? "", resizeOf(wire, null), exchange.target);
@@ -37,7 +37,7 @@ export function shrinkVolume(
   exchange: OperatorExchange,
   { shrink_volume }: MasterCall,
 ): Reply | Promise<Reply> {
-  if (shrink_volume === undefined) return badRequest("No volume is named");
+  if (shrink_volume === undefined) return badRequest("No volume is specified");
   const { agent_id, volume, subtract } = shrink_volume;
   const wire = { type: "SHRINK_VOLUME", operationId: null, volume, subtract } as const;
   return operate(exchange.context, agent_id?.value ?? "", resizeOf(wire, null), exchange.target);
@@ -65,7 +65,7 @@ function operationView(operation: FinishedOperation): WireOperation {
   };
 }
 
-/** As a form of the legacy endpoints or a call names it. */
+/** Applies an operation from an operator call or from a legacy endpoint's form. */
 export function operateOn(
   context: ApiContext,
   { type, agentId, resources, source }: AgentOperation,
@@ -75,7 +75,10 @@ export function operateOn(
   return operate(context, agentId, operation, target);
 }
 
-/** 202 when it is done; 400 if it is invalid, 409 if what it needs is not there. @param target path and query */
+/**
+ * Responds with 202 on success, 400 if the operation is invalid, and 409 if its resources are unavailable.
+ * @param target path and query
+ */
 async function operate(
   context: ApiContext,
   agentId: string,

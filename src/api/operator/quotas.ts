@@ -1,5 +1,5 @@
-// GET_QUOTA, UPDATE_QUOTA and the older SET_QUOTA and REMOVE_QUOTA, in the words of Mesos; the legacy `/quota` says the
-// same.
+// GET_QUOTA, UPDATE_QUOTA and the deprecated SET_QUOTA and REMOVE_QUOTA, with Mesos' error messages. The legacy
+// `/quota` uses them too.
 
 import { formatMillis, toMillis } from "../../allocator/index.ts";
 import { NAME_CHARACTERS_MAX } from "../../allocator/limits.ts";
@@ -24,7 +24,9 @@ import { QUOTA_AMOUNTS_MAX, QUOTAS_PER_CALL_MAX } from "../limits.ts";
 type Amounts = QuotaAmounts["limits"];
 type Scalars = Readonly<Record<string, ValueScalar>>;
 
-/** All quotas by the names of their roles, emptied ones among them, and the same in the form that knew no limits. */
+/**
+ * Returns all quotas sorted by role, including emptied ones, both as configs and in the older format without limits.
+ */
 export function quotaStatus({ allocator }: ClusterState): QuotaStatus {
   const configs = [...allocator.quotas.keys()].sort(compareText).map((role) => {
     const quota = allocator.roles.get(role)?.quota;
@@ -61,7 +63,7 @@ export async function updateQuota(
   return answered(context, outcome, target, (problem) => badRequest(`Invalid QuotaConfig: ${problem}`));
 }
 
-/** What the deprecated calls do: a role has no quota before, and what is guaranteed is its limit too. */
+/** The deprecated SET_QUOTA: the role must not have a quota yet, and the guarantee is also the limit. */
 export async function setQuota(
   context: ApiContext,
   { role = "", guarantee = [], force = false }: QuotaRequest,
@@ -87,7 +89,10 @@ export async function setQuota(
   );
 }
 
-/** How the refusal to remove a quota begins: that of the older path names it. @param target path and query */
+/**
+ * Returns the prefix of the error for a failed quota removal, which includes the path for the legacy endpoint.
+ * @param target path and query
+ */
 export function quotaNotRemoved(target: string): string {
   const [, path] = /^(?:\/master)?(\/quota\b[^?]*)/.exec(target) ?? [];
   return path === undefined ? "Failed to remove quota" : `Failed to remove quota for path '/master${path}'`;
@@ -125,7 +130,7 @@ function parseConfigs(
   return ok([...quotas].map(([role, quota]) => ({ role, quota })));
 }
 
-/** Of a guarantee of nothing nothing is kept; a limit of nothing is one. */
+/** A guarantee of zero is dropped, but a limit of zero is a real limit. */
 function parseConfig({ role, guarantees = {}, limits = {} }: QuotaConfig): Result<QuotaAmounts, string> {
   const problem = problemOfRole(role);
   if (problem !== null) return err(`Invalid 'QuotaConfig.role': ${problem}`);
@@ -141,7 +146,7 @@ function parseConfig({ role, guarantees = {}, limits = {} }: QuotaConfig): Resul
   return ok({ guarantees: guaranteed.value.filter(isNotZero), limits: limited.value });
 }
 
-/** By name. The error says which amount is wrong and why. */
+/** Returns the amounts sorted by name, or an error that names the invalid amount. */
 function parseAmounts(scalars: Scalars): Result<Amounts, string> {
   const amounts = new Map<string, number>();
   for (const [name, { value }] of Object.entries(scalars)) {
@@ -159,7 +164,7 @@ function parseAmounts(scalars: Scalars): Result<Amounts, string> {
   return ok(sorted(amounts));
 }
 
-/** What is wrong with a quota as SET_QUOTA has it, null if nothing. */
+/** Validates a SET_QUOTA request. */
 function problemOfRequest(role: string, guarantee: NonNullable<QuotaRequest["guarantee"]>): string | null {
   if (role === "") return "QuotaInfo must specify a role";
   const problem = problemOfRole(role);

@@ -1,10 +1,10 @@
-// A role as GET_ROLES shows it.
+// Renders a role for GET_ROLES.
 import { add } from "../../allocator/resources.ts";
 import type { Role } from "../../contract/types.ts";
 import { resourcesToWire } from "../convert/resources.ts";
 import type { RoleFacts } from "./roles.ts";
 
-/** Their resources are what is allocated and offered, as plain quantities. */
+/** A role's resources are its allocated and offered scalars, without metadata. */
 export function roleView({ name, weight, frameworks, allocated, offered }: RoleFacts): Role {
   const quantities = resourcesToWire(
     add(allocated, offered)

@@ -1,5 +1,5 @@
-// The roles that there are: those that a framework is in or holds something in, that something is reserved for, that
-// were ever given a weight or a quota or that the operator has listed, and all above them.
+// Collects all known roles and their ancestors. A role is known if a framework subscribes to it or holds resources in
+// it, if it has reservations, if it ever had a weight or quota, or if the operator listed it.
 import { type Quota, WEIGHT_MILLIS_DEFAULT } from "../../allocator/index.ts";
 import { factsOf, isPlain, isWithin } from "../../allocator/meta.ts";
 import { add, NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
@@ -13,20 +13,22 @@ import { type Usage, UsageSums } from "./usage.ts";
 export interface RoleFacts {
   readonly name: RoleName;
   readonly weight: number;
-  /** Those that are subscribed in it. */
+  /** The frameworks subscribed to the role. */
   readonly frameworks: readonly FrameworkId[];
-  /** What its tasks and executors hold; roles below it have their own. */
+  /** Used by the role's tasks and executors, excluding descendant roles. */
   readonly allocated: Resources;
   readonly offered: Resources;
-  /** What is reserved for it, held or not; for roles below it they have their own. */
+  /** Reserved for the role, whether allocated or not, excluding descendant roles. */
   readonly reserved: Resources;
-  /** Null if it was never given one, or that was taken away. */
+  /** Null if the role has no quota. */
   readonly quota: Quota | null;
-  /** What a quota counts: what it and all roles below hold or have reserved, without offers. */
+  /**
+   * What counts against the quota: the allocations and reservations of the role and its descendants, excluding offers.
+   */
   readonly consumed: Resources;
 }
 
-/** By name. */
+/** Returns the roles sorted by name. */
 export function* rolesOf(moment: Moment): Steps<readonly RoleFacts[]> {
   const { weights, quotas, policy } = moment;
   const members = membersByRole(moment.frameworks);
@@ -55,7 +57,7 @@ export function* rolesOf(moment: Moment): Steps<readonly RoleFacts[]> {
   }));
 }
 
-/** Reservations count once, whether they are held or not, and nothing that can be revoked does. */
+/** Reservations count once, whether allocated or not. Revocable resources do not count. */
 function consumedByRole(allocated: Held, reserved: Held): Held {
   const consumed: Held = new Map();
   for (const [role, resources] of allocated) {
@@ -70,7 +72,7 @@ function consumedByRole(allocated: Held, reserved: Held): Held {
   return consumed;
 }
 
-/** Whether it is reserved for the role or below it, or counts for nobody. */
+/** Whether an allocation is revocable, or is already counted as a reservation of the role or a descendant. */
 function countsAnyhow(role: RoleName, meta: string): boolean {
   const { reservedTo, revocable } = factsOf(meta);
   return revocable || (reservedTo !== null && isWithin(reservedTo, role));

@@ -1,4 +1,4 @@
-// SUBSCRIBE of an operator: the state, and from then on what happens.
+// The operator API's SUBSCRIBE: sends the current state, followed by a stream of events.
 import { MASTER_CALLS } from "../../contract/master-calls.ts";
 import { standingHeaders } from "../answers/from-here.ts";
 import { eyesUnlessAll, viewerUnlessAll } from "../answers/visible-reply.ts";
@@ -9,7 +9,10 @@ import { seenRecord, subscribedRecord } from "./events.ts";
 import type { OperatorExchange } from "./exchange.ts";
 import type { Subscriber } from "./subscribers.ts";
 
-/** What happens while the state is being built and confirmed is held, and follows it. Null when the stream has begun. */
+/**
+ * Events that occur while the state is built and confirmed are buffered and sent after it. Returns null once the stream
+ * has started.
+ */
 export async function subscribe(exchange: OperatorExchange): Promise<Reply | null> {
   const { context, streams, format, target } = exchange;
   const { reads } = context;
@@ -31,14 +34,15 @@ export async function subscribe(exchange: OperatorExchange): Promise<Reply | nul
 
 function subscriberOf({ context, streams, format, response, caller }: OperatorExchange): Subscriber {
   const { limits, backlog, reads, gate } = context;
-  // Undefined while the caller may see everything. The other thread sifts by those of now.
+  // Undefined while the principal may view everything. The read replica keeps filtering by the ACLs that it got at
+  // subscription.
   const rules = () => eyesUnlessAll(context, caller, MASTER_CALLS.SUBSCRIBE)?.acls;
   const atFirst = rules();
   const subscriber: Subscriber = {
     stream: new EventStream({
       response,
       backlog,
-      what: "operator's stream",
+      what: "operator event stream",
       unsentBytesMax: limits.streamUnsentBytesMax,
       onClosed: (reason) => streams.closed(subscriber, reason),
     }),
@@ -50,7 +54,7 @@ function subscriberOf({ context, streams, format, response, caller }: OperatorEx
     isLasting: reads.isFromHere,
     async holds() {
       if (rules() !== atFirst) return false;
-      // No change of leader makes its caller come anew.
+      // This stream survives leader changes, so the client never reconnects and must be authenticated again here.
       const identified = reads.isFromHere ? await gate.identify(response.req, false) : null;
       return (identified?.ok !== false || identified.error.status !== 401) && (await reads.keepsUp());
     },

@@ -1,6 +1,6 @@
-// The operator's event streams. Their events come from the leader's effects, or ready to be sent from the thread that follows the
-// log. A subscriber gets the state first; what happens until that state is confirmed is held back and follows it, so that nothing
-// is missed. What the state shows already may come once more.
+// The operator event streams. Their events come from the leader's effects, or already encoded from the read replica. A
+// subscriber gets the state first. Events are buffered until that state is confirmed, so none is missed, but an event
+// may repeat what the state already shows.
 import type { Viewer } from "../../access/visible.ts";
 import type { Pieces } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -17,15 +17,15 @@ import { Audience } from "./audience.ts";
 export interface Subscriber {
   readonly stream: EventStream;
   readonly format: Format;
-  /** What waits for the first record, in HTTP chunks; null once that is sent. */
+  /** HTTP chunks buffered until the first record is sent; null afterwards. */
   held: Uint8Array[] | null;
   heldBytes: number;
   heartbeat: Timer | null;
-  /** Ends what the other thread sends for it. */
+  /** Aborts the feed from the read replica. */
   readonly feeding: AbortController;
-  /** It goes on whoever leads. */
+  /** Whether the stream continues across leader changes. */
   isLasting: boolean;
-  /** Whether what it is told is still what happens, and what it may see. Asked for every heartbeat. */
+  /** Whether the stream is still up to date and authorized. Checked at every heartbeat. */
   holds(): Promise<boolean>;
 }
 
@@ -33,7 +33,7 @@ export class OperatorStreams {
   private readonly context: ApiContext;
   /** Oldest first. */
   private readonly subscribers = new Set<Subscriber>();
-  /** Those whose events are the leader's effects. */
+  /** The subscribers that get their events from the leader's effects. */
   private readonly audience = new Audience<Subscriber>();
   private isAsked = false;
 
@@ -45,7 +45,10 @@ export class OperatorStreams {
     return this.subscribers.size;
   }
 
-  /** One too many closes the oldest. @returns by what another thread gives it its events */
+  /**
+   * Adds a subscriber, and disconnects the oldest if the limit is reached.
+   * @returns the feed through which the read replica sends the events
+   */
   add(subscriber: Subscriber): Feed {
     if (this.subscribers.size >= this.context.limits.operatorStreamsMax) {
       const [oldest] = this.subscribers;
@@ -60,7 +63,10 @@ export class OperatorStreams {
     };
   }
 
-  /** No other thread does it: from now on it is told of the leader's effects. @param viewer null if it may see everything */
+  /**
+   * Switches a subscriber from the read replica to the leader's effects.
+   * @param viewer null if the subscriber may view everything
+   */
   tellEffects(subscriber: Subscriber, viewer: Viewer | null): void {
     if (!this.subscribers.has(subscriber)) return;
     subscriber.feeding.abort();
@@ -69,10 +75,13 @@ export class OperatorStreams {
     this.audience.join(subscriber, subscriber.format, viewer);
   }
 
-  /** The state is confirmed: sends it, a HEARTBEAT, and what was held. @param first one record */
+  /**
+   * Starts the stream once the state is confirmed: sends the state, a HEARTBEAT and the buffered events.
+   * @param first the SUBSCRIBED record
+   */
   begin(subscriber: Subscriber, first: Pieces, headers: readonly string[]): void {
     const { held, stream, format } = subscriber;
-    if (!this.subscribers.has(subscriber)) stream.drop("ended before it began");
+    if (!this.subscribers.has(subscriber)) stream.drop("closed before the first record");
     if (held === null || stream.isClosed) return;
     subscriber.held = null;
     stream.open([...headers, "Content-Type", CONTENT_TYPES[format]], this.context.date(), first);
@@ -85,7 +94,6 @@ export class OperatorStreams {
     this.remove(subscriber);
   }
 
-  /** It gets nothing more. */
   remove(subscriber: Subscriber): void {
     subscriber.heartbeat?.cancel();
     subscriber.feeding.abort();
@@ -101,7 +109,7 @@ export class OperatorStreams {
     process.nextTick(() => this.release());
   }
 
-  /** Their readers are to look for the next leader. */
+  /** Ends the streams that depend on this master's leadership, so that their clients find the new leader. */
   endLeaders(): void {
     for (const subscriber of [...this.subscribers]) if (!subscriber.isLasting) this.end(subscriber);
   }
@@ -129,7 +137,10 @@ export class OperatorStreams {
     }
   }
 
-  /** One HEARTBEAT at once, then one in every interval. @param stale at how many in a row it has not held */
+  /**
+   * Sends a HEARTBEAT now and schedules the next.
+   * @param stale the number of consecutive failed validity checks
+   */
   private beat(subscriber: Subscriber, stale: number): void {
     if (!this.subscribers.has(subscriber)) return;
     const heartbeat: MasterEvent = { type: "HEARTBEAT" };
@@ -141,7 +152,7 @@ export class OperatorStreams {
     });
   }
 
-  /** One that has not begun is answered by whoever was about to begin it. */
+  /** If the stream has not started yet, the SUBSCRIBE handler sends the response. */
   private end(subscriber: Subscriber): void {
     this.release();
     this.remove(subscriber);

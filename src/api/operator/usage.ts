@@ -1,5 +1,5 @@
-// Who has what, summed by agent and by framework, kept apart by role: from what the allocator counts on each agent, so that
-// no task is looked at. What is shared counts once for an agent, however many hold it.
+// Sums allocated and offered resources by agent, framework and role. It reads the allocator's per-agent totals instead
+// of iterating over tasks. A shared resource counts once per agent, however many tasks use it.
 import { isPlain } from "../../allocator/meta.ts";
 import { add, NO_RESOURCES, type Resources, without } from "../../allocator/resources.ts";
 import { exclusiveOf, has, isShared, oneCopyEach, sharedOf, unite } from "../../allocator/shared.ts";
@@ -42,7 +42,10 @@ export class UsageSums {
     return this.#offers.get(agentId) ?? NO_OFFERS;
   }
 
-  /** To be called once for each agent. @returns what is used and offered on it */
+  /**
+   * Call once for each agent.
+   * @returns the resources used and offered on the agent
+   */
   add({ agent, entry }: Pick<AgentAtMoment, "agent" | "entry">): Usage {
     if (entry === undefined) return NONE;
     const offers = this.offersOn(agent.id);
@@ -68,7 +71,7 @@ export class UsageSums {
     return sums;
   }
 
-  /** Complete when all agents have been added. */
+  /** Complete only after all agents have been added. */
   of(frameworkId: FrameworkId): Usage {
     return this.#frameworks.get(frameworkId) ?? NONE;
   }
@@ -82,7 +85,7 @@ export class UsageSums {
   }
 }
 
-/** As the operator's lists show them: in both formats, with the role that they are allocated to. */
+/** Converts resources for the operator API's lists: in both reservation formats, with their allocation role. */
 export function byRoleToWire(byRole: ByRole): readonly WireResource[] {
   return [...byRole].flatMap(([role, resources]) => resourcesToWire(resources, "both", role));
 }
@@ -91,7 +94,7 @@ export function totalOf(byRole: ByRole): Resources {
   return [...byRole.values()].reduce(unite, NO_RESOURCES);
 }
 
-/** What the allocator counts as held. */
+/** Sums the offers that the allocator counts as allocated, which excludes optimistic offers. */
 function offeredTo(offers: readonly Offer[], frameworkId: FrameworkId, role: RoleName): Resources {
   let sum = NO_RESOURCES;
   for (const offer of offers) {
@@ -105,12 +108,12 @@ function addTo(sums: Map<RoleName, Resources>, role: RoleName, resources: Resour
   if (resources.length > 0) sums.set(role, add(sums.get(role) ?? NO_RESOURCES, resources));
 }
 
-/** Of what is shared no more than one copy. */
+/** Adds resources, counting each shared resource once. */
 function uniteWith(sums: Map<RoleName, Resources>, role: RoleName, resources: Resources): void {
   if (resources.length > 0) sums.set(role, unite(sums.get(role) ?? NO_RESOURCES, resources));
 }
 
-/** Without what is shared and has been offered to the same on this agent already. */
+/** Removes the shared resources already offered to the same framework and role on this agent. */
 function newCopies(copies: Map<string, Resources>, to: string, resources: Resources): Resources {
   const before = copies.get(to) ?? NO_RESOURCES;
   copies.set(to, unite(before, sharedOf(resources)));

@@ -1,4 +1,4 @@
-// Frameworks, agents, tasks and executors as the operator API shows them.
+// Renders frameworks, agents, tasks and executors for the operator API.
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import { taskInfoOf } from "../../contract/encoded.ts";
 import { shownCommand } from "../../contract/shown-uri.ts";
@@ -40,7 +40,7 @@ import { timeInfo } from "../convert/times.ts";
 import { bytesOf } from "../convert/uuids.ts";
 import { byRoleToWire, type Usage } from "./usage.ts";
 
-/** What Tepui agents can do that Mesos has a name for, in its order: all but RESOURCE_PROVIDER. */
+/** The Mesos capabilities of Tepui agents, in Mesos' order: all except RESOURCE_PROVIDER. */
 const AGENT_CAPABILITIES = [
   { type: "MULTI_ROLE" },
   { type: "HIERARCHICAL_ROLE" },
@@ -51,12 +51,12 @@ const AGENT_CAPABILITIES = [
   { type: "TASK_RESOURCE_LIMITS" },
 ] as const satisfies readonly AgentInfoCapability[];
 
-/** One of an older version does not drain. */
+/** Older agents do not support draining. */
 export function agentCapabilities({ drains }: AgentSpec): readonly AgentInfoCapability[] {
   return AGENT_CAPABILITIES.filter(({ type }) => type !== "AGENT_DRAINING" || drains === true);
 }
 
-/** @param usage null in AGENT_ADDED, which shows none */
+/** @param usage null for AGENT_ADDED, which does not include usage */
 export function agentView(agent: Agent, usage: Usage | null): AgentView {
   const { spec } = agent;
   return {
@@ -79,7 +79,7 @@ export function agentView(agent: Agent, usage: Usage | null): AgentView {
   };
 }
 
-/** Since when it drains is told in whole seconds (recorded). */
+/** Mesos reports the start of a drain in whole seconds. */
 function drainFields(agent: Agent): Pick<AgentView, "drain_info" | "estimated_drain_start_time"> {
   const drain_info = drainInfo(agent);
   const since = agent.deactivation?.drain?.since;
@@ -88,7 +88,7 @@ function drainFields(agent: Agent): Pick<AgentView, "drain_info" | "estimated_dr
   return { drain_info, estimated_drain_start_time: { nanoseconds } };
 }
 
-/** Null for an agent that does not drain and has not drained. */
+/** Returns null unless the agent is draining or drained. */
 export function drainInfo({ deactivation }: Agent): DrainInfo | null {
   const drain = deactivation?.drain ?? null;
   if (drain === null) return null;
@@ -118,7 +118,10 @@ export function frameworkInfo(spec: FrameworkView["spec"], id: FrameworkId): Fra
   return { ...(spec.wire as unknown as FrameworkInfo), id: { value: id } };
 }
 
-/** A framework in the lists, without the offers that it has. @param inverse what it is asked */
+/**
+ * Renders a framework for lists, without its offers.
+ * @param inverse the framework's inverse offers
+ */
 export function frameworkView(
   framework: Framework,
   inverse: readonly InverseOffer[],
@@ -135,7 +138,7 @@ export function frameworkView(
   };
 }
 
-/** A framework in an event, which writes 0 for a time that is not there. */
+/** Renders a framework for an event, where a missing time is written as 0. */
 export function frameworkEventView(
   view: FrameworkView,
   id: FrameworkId,
@@ -158,7 +161,10 @@ function frameworkBasics(
   };
 }
 
-/** The offer as its framework has it. @param capabilities the framework's */
+/**
+ * Renders the offer as its framework received it.
+ * @param capabilities the framework's capabilities
+ */
 export function offerView(
   offer: Offer,
   agent: AgentSpec,
@@ -181,7 +187,7 @@ export function taskView(task: Task): WireTask {
   };
 }
 
-/** A task without its history, as TASK_ADDED shows it. */
+/** Renders a task without its statuses, as in TASK_ADDED. */
 export function taskBasics(task: TaskView, frameworkId: FrameworkId, taskId: TaskId): WireTask {
   const info = taskInfoOf(task.wire, task.role);
   const user = info.command?.user ?? info.executor?.command?.user;
@@ -208,7 +214,7 @@ const CARRIED: readonly CarriedField[] = [
   "limits",
 ];
 
-/** What a task shows of its TaskInfo unchanged, but for secrets. */
+/** Returns the fields that are copied from the TaskInfo, with secrets removed. */
 function carried(info: TaskInfo): Partial<Pick<TaskInfo, CarriedField>> {
   return Object.fromEntries(
     CARRIED.flatMap((field) => (info[field] === undefined ? [] : [[field, withoutSecrets(info[field])]])),

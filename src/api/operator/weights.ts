@@ -1,4 +1,4 @@
-// GET_WEIGHTS and UPDATE_WEIGHTS, in the words of Mesos; the legacy `/weights` says the same.
+// GET_WEIGHTS and UPDATE_WEIGHTS, with Mesos' error messages. The legacy `/weights` uses them too.
 import { WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
 import { problemOfRole } from "../../contract/role-names.ts";
 import type { WeightInfo } from "../../contract/types.ts";
@@ -10,7 +10,7 @@ import { type ApiContext, replyToOutcome } from "../context.ts";
 import { badRequest, empty, type Reply } from "../http/reply.ts";
 import { WEIGHTS_PER_CALL_MAX } from "../limits.ts";
 
-/** Every weight that was ever set, by the name of its role. */
+/** Returns every weight that was ever set, sorted by role. */
 export function weightInfos(state: ClusterState): readonly WeightInfo[] {
   return [...state.weights]
     .sort(([a], [b]) => compareText(a, b))
@@ -30,8 +30,8 @@ export async function updateWeights(
 }
 
 /**
- * Thousandths of a weight count, as with resources; of a role that comes twice the last weight counts.
- * @returns the weights, or what is wrong with the first bad one
+ * Weights are rounded to thousandths, like resources. If a role appears twice, the last weight applies.
+ * @returns the weights, or the first validation error
  */
 export function parseWeights(infos: readonly WeightInfo[]): Result<readonly RoleWeight[], string> {
   const weights = new Map<RoleName, number>();

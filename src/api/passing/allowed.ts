@@ -1,11 +1,11 @@
-// What pages may have passed on, by name. All else they have no use for. Whether the caller may is decided where it arrives.
+// The allowlist of requests that a master proxies for the web UI. The upstream server authorizes them.
 import type { AgentCallName } from "../../contract/agent-calls.ts";
 import type { Named } from "../../contract/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 
 export type Place = "leader" | "agents" | "services";
 
-/** Where calls are posted at masters and agents. */
+/** The path of the operator API on masters and agents. */
 const CALLS_PATH = "/api/v1";
 
 const LEADER_CALLS: readonly Named<MasterCallType>[] = [
@@ -40,7 +40,7 @@ const PATHS: Readonly<Record<Place, readonly string[]>> = {
   services: [],
 };
 
-/** Each with all below it, by every method: the REST API of services and jobs. */
+/** The REST API of services and jobs. All methods and subpaths are allowed. */
 const SERVICES_PATHS = [
   ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/deployments", "/v2/queue", "/v2/tasks"],
   ...["/v1/jobs", "/v1/queue"],
@@ -48,12 +48,12 @@ const SERVICES_PATHS = [
 
 export interface Wanted {
   readonly method: string;
-  /** Without dots that lead upwards. */
+  /** Normalized, without `..` segments. */
   readonly path: string;
   readonly body: string;
 }
 
-/** What is not passed on, as its sender called it; null if it is. */
+/** Returns a description of the request if it is not on the allowlist, otherwise null. */
 export function unknownIn(place: Place, { method, path, body }: Wanted): string | null {
   const name = `${method} ${path}`;
   if (PATHS[place].includes(name)) return null;
@@ -64,7 +64,7 @@ export function unknownIn(place: Place, { method, path, body }: Wanted): string 
   return CALLS[place].includes(type) ? null : `the call '${type}'`;
 }
 
-/** "" for what is no call. */
+/** Returns the call's type, or "" if the body is not a call. */
 export function typeIn(body: string): string {
   try {
     const call = JSON.parse(body) as { readonly type?: unknown } | null;

@@ -1,4 +1,4 @@
-// Where something is passed on to: only addresses that the cluster's own state names.
+// Resolves the proxy's upstream servers. Only addresses from the cluster's own state are used.
 import type { Trust } from "../../contract/cluster-request.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import { addressText } from "../../kernel/address.ts";
@@ -10,19 +10,22 @@ import { type Reply, text } from "../http/reply.ts";
 import type { Place } from "./allowed.ts";
 import type { FarEnd } from "./relay.ts";
 
-/** By which the cluster knows the services. */
+/** The framework name of the services. */
 const SERVICES = "marathon";
-/** As whom they run where callers have names: any framework may call itself by theirs, and would be shown secrets. */
+/**
+ * In a secured cluster the services must run as this principal. Any framework could claim their name and would then
+ * receive users' credentials.
+ */
 const SERVICES_PRINCIPAL = "services";
 
 export interface KnownEnds extends Pick<ApiBasics, "master" | "memberApiAddress"> {
-  /** With what they are called; null for plain HTTP. */
+  /** The TLS settings for upstream requests, or null for plain HTTP. */
   trust(): Trust | null;
 }
 
 /**
- * @param id of the agent, where it is one
- * @param hasNames whether this master knows its callers
+ * @param id the agent's id, if the upstream is an agent
+ * @param isAuthenticated whether the client is authenticated
  */
 export function farEndOf(
   context: KnownEnds,
@@ -42,7 +45,7 @@ export function farEndOf(
     case "agents": {
       const agent = context.master.state().agents.get(asId<AgentId>(id));
       if (agent === undefined)
-        return err(text(404, `Agent '${id}' has left the cluster, and its files with it`));
+        return err(text(404, `Agent '${id}' has left the cluster, so its files are no longer available`));
       const { ip, hostname, port } = agent.spec;
       const address = addressText({ host: ip ?? hostname, port });
       return ok({ name: `the agent on ${hostname}`, address, trust });
@@ -51,7 +54,7 @@ export function farEndOf(
       const url = servicesUrl(context.master.state(), hasNames);
       if (url === null) return err(text(404, hasNames ? NO_TRUSTED_SERVICES : NO_SERVICES));
       return ok({
-        name: "the process of the services",
+        name: "the services framework",
         address: url.host,
         trust: url.protocol === "https:" ? (trust ?? {}) : null,
       });
@@ -60,9 +63,9 @@ export function farEndOf(
 }
 
 const NO_SERVICES = "No services run in this cluster; start them with tepui services";
-const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SERVICES_PRINCIPAL}', and others are not shown who asks`;
+const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SERVICES_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
 
-/** What they said when they subscribed; of several, those that are there. */
+/** Returns the `webui_url` that the services subscribed with, preferring a connected framework. */
 function servicesUrl({ frameworks }: ClusterState, hasNames: boolean): URL | null {
   const all = [...frameworks.values()].filter(
     ({ spec }) => spec.name === SERVICES && (!hasNames || spec.principal === SERVICES_PRINCIPAL),

@@ -1,14 +1,14 @@
-// Bounds on what a master passes on for its pages.
+// The limits of the web UI's proxy.
 
-/** The far end's answer has to begin by then. Milliseconds. */
+/** The time until the upstream's response must start. */
 export const FAR_END_SILENT_MS_MAX = 30_000;
-/** A session that was launched and that its page has not joined by then ends. Milliseconds. */
+/** A launched session ends if the browser has not joined it within this time. */
 export const SESSION_JOIN_MS_MAX = 10_000;
-/** Sessions that wait for their pages; a further one is a 503. */
+/** Sessions waiting to be joined. A further launch gets a 503. */
 export const SESSIONS_WAITING_MAX = 100;
-/** Of what is typed, or pasted, in one piece. Bytes. */
+/** The size of one message of typed or pasted input. */
 export const SESSION_INPUT_BYTES_MAX = 1024 * 1024;
-/** Another ticket for an agent is asked for before the last one ends. Milliseconds. */
+/** How long a cached ticket is reused. Shorter than its lifetime, so that it is replaced before it expires. */
 export const TICKET_USED_MS_MAX = 4 * 60 * 1_000;
-/** Tickets that are kept for the next call; then the oldest is forgotten. */
+/** The size of the ticket cache. The oldest ticket is evicted first. */
 export const TICKETS_KEPT_MAX = 1_000;

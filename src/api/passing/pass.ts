@@ -1,5 +1,6 @@
-// /tepui/v1/pass/…: pages talk only to the master that served them, and it passes on what others have to answer: the leader, the
-// cluster's agents, and the process of the services. Whether the caller may is decided there, by the same header, or at agents by a ticket.
+// /tepui/v1/pass/…: the web UI talks only to the master that served it, which proxies requests to the leader, the
+// agents and the services. The upstream authorizes each request by the client's Authorization header or, on agents, by
+// a ticket.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AgentCallName } from "../../contract/agent-calls.ts";
 import type { Caller } from "../../contract/permissions.ts";
@@ -12,7 +13,10 @@ import { farEndOf } from "./far-ends.ts";
 import { type FarEnd, passBack, send, sentHeaders } from "./relay.ts";
 
 const FORM = /^\/(?:(leader|services)|(agents)\/([^/]+))(\/.*)$/;
-/** Of an agent: a new command in a container, or the terminal of the one that runs there; the page then joins it by a WebSocket. */
+/**
+ * On an agent: starts a command in a container, or attaches to its terminal. The browser then joins the session over a
+ * WebSocket.
+ */
 const SESSIONS_PATH = "/sessions";
 const SESSION_CALLS: readonly string[] = [
   "LAUNCH_NESTED_CONTAINER_SESSION",
@@ -27,12 +31,12 @@ export async function passOn(
   const [, lone, agents, id = "", below = ""] = FORM.exec(rest) ?? [];
   const place = (lone ?? agents) as Place | undefined;
   if (place === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
-  // As the far end would read it.
+  // Normalizes the path as the upstream would.
   const { pathname: path } = new URL(`http://far${below}`);
   const isSession = place === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
   const isKnown = isSession && SESSION_CALLS.includes(typeIn(body));
   const unknown = isKnown ? null : unknownIn(place, { method, path, body });
-  if (unknown !== null) return text(404, `Masters do not pass on ${unknown}`);
+  if (unknown !== null) return text(404, `Masters do not proxy ${unknown}`);
   const farEnd = farEndOf(context, place, id, caller !== null);
   if (!farEnd.ok) return farEnd.error;
   const shown =
@@ -48,13 +52,13 @@ export async function passOn(
   const { statusCode = 0 } = answer;
   if (statusCode >= 300 && statusCode < 400) {
     answer.destroy();
-    return text(503, "Another master leads now: ask again");
+    return text(503, "The leader has changed: try again");
   }
   passBack(answer, response, context.date());
   return null;
 }
 
-/** What the far end is shown of a caller whom this master knows. */
+/** Returns the Authorization header to send upstream for an authenticated client. */
 async function authorizationAt(
   context: ApiContext,
   { place, farEnd }: { readonly place: Place; readonly farEnd: FarEnd },
@@ -66,7 +70,7 @@ async function authorizationAt(
   return own.ok && place === "agents" ? await ticketOf(context, farEnd, own.value) : own;
 }
 
-/** Only the leader can vouch for somebody at once. */
+/** Only the leader can issue a token in place of a client certificate. */
 async function byCertificate(context: ApiContext, caller: Caller): Promise<Result<string, Reply>> {
   if (!context.isLeading()) return err(forbidden(BY_CERTIFICATE));
   return await context.tickets.inPlaceOf(caller, context.clock.monotonicMs());
@@ -86,4 +90,4 @@ async function ticketOf(
 }
 
 const BY_CERTIFICATE =
-  "You are known here by a certificate, which only the leading master can vouch for: use its pages, or come with a name and a secret";
+  "You authenticated with a certificate, for which only the leader can proxy requests: use the leader's web UI, or sign in with a principal and secret";

@@ -1,4 +1,4 @@
-// One request at a far end, as the caller would have made it there, and its answer on the way back as fast as the caller reads.
+// Sends one request upstream and streams the response back with backpressure.
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { requestCluster, type Trust } from "../../contract/cluster-request.ts";
@@ -6,7 +6,7 @@ import { type Reply, text, writeHead } from "../http/reply.ts";
 import { FAR_END_SILENT_MS_MAX } from "./limits.ts";
 
 export interface FarEnd {
-  /** As people call it. */
+  /** The name used in error messages. */
   readonly name: string;
   /** `host:port` */
   readonly address: string;
@@ -16,20 +16,23 @@ export interface FarEnd {
 
 export interface Errand {
   readonly method: string;
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly body: string;
   readonly headers: OutgoingHttpHeaders;
 }
 
-/** What the far end is told of the request. Not that a browser made it: foreign pages were kept out here. */
+/**
+ * The request headers to forward. Browser headers such as Origin are dropped, because this master has already checked
+ * them.
+ */
 const SENT = ["authorization", "accept", "accept-encoding", "content-type", "range"];
-/** What the caller is told of the answer. */
+/** The response headers to forward. */
 const TOLD = [
   ...["content-type", "content-length", "content-encoding", "content-disposition", "content-range"],
   ...["www-authenticate", "allow"],
 ];
-/** What tasks and frameworks have written comes from the pages' own address here, and must not act as one of them. */
+/** Content from tasks and frameworks is served from the web UI's origin here, so it must not run scripts. */
 const HARMLESS = [
   ...["Content-Security-Policy", "default-src 'none'; sandbox"],
   ...["X-Content-Type-Options", "nosniff", "Cache-Control", "no-store"],
@@ -39,7 +42,7 @@ export function sentHeaders({ headers }: IncomingMessage): OutgoingHttpHeaders {
   return only(headers, SENT);
 }
 
-/** The answer's head, or what to say where there is none. */
+/** Resolves to the upstream's response, or to a 502 reply if there is none. */
 export function send(
   { name, address, trust }: FarEnd,
   { method, path, body, headers }: Errand,
@@ -49,14 +52,14 @@ export function send(
     const length = body === "" ? {} : { "content-length": Buffer.byteLength(body) };
     const options = { method, headers: { ...headers, ...length }, agent: false, signal: over } as const;
     const outgoing = requestCluster(`http://${address}${path}`, options, undefined, trust);
-    const timer = setTimeout(() => outgoing.destroy(new Error("no answer in time")), FAR_END_SILENT_MS_MAX);
+    const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), FAR_END_SILENT_MS_MAX);
     outgoing.once("response", (answer) => {
       clearTimeout(timer);
       resolve(answer);
     });
     outgoing.on("error", (error) => {
       clearTimeout(timer);
-      resolve(text(502, `This master does not reach ${name} at ${address}: ${error.message}`));
+      resolve(text(502, `This master cannot reach ${name} at ${address}: ${error.message}`));
     });
     outgoing.end(body);
   });
@@ -65,7 +68,7 @@ export function send(
 export function passBack(answer: IncomingMessage, response: ServerResponse, date: string): void {
   const headers = Object.entries(only(answer.headers, TOLD)).flat().map(String);
   writeHead(response, answer.statusCode ?? 502, [...headers, ...HARMLESS], date);
-  // Whichever breaks off ends the other.
+  // If either side disconnects, the other is closed.
   pipeline(answer, response, () => undefined);
 }
 

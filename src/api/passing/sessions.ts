@@ -1,6 +1,6 @@
-// Commands in containers, joined by pages. The agent's answer to the launch and the body of its ATTACH_CONTAINER_INPUT go
-// through one WebSocket, byte for byte: what the page reads and writes are the agent's own records. A session ends with its page,
-// and its page's connection with it.
+// Terminal sessions in containers for the web UI. The agent's output stream and the body of ATTACH_CONTAINER_INPUT pass
+// unchanged through one WebSocket, so the browser reads and writes the agent's own records. The session and the
+// WebSocket close together.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { type Duplex, pipeline } from "node:stream";
@@ -15,18 +15,18 @@ const JOIN_PATH = "/tepui/v1/pass/sessions/";
 const CALLS_PATH = "/api/v1";
 const JSON_TYPE = "application/json";
 const RECORDS_TYPE = "application/recordio";
-/** WebSocket's codes (RFC 6455, 7.4.1). */
+/** A WebSocket close code (RFC 6455, 7.4.1). */
 const POLICY_VIOLATION = 1008;
 
 interface Launched {
   readonly agent: FarEnd;
   readonly authorization: OutgoingHttpHeaders;
-  /** What the command writes. */
+  /** The command's output. */
   readonly output: IncomingMessage;
   readonly timer: NodeJS.Timeout;
 }
 
-/** Whether a request with an `Upgrade` header is a page that joins its session. */
+/** Whether an upgrade request is a browser joining its session. */
 export function joinsSession({ url = "", headers }: IncomingMessage): boolean {
   return url.startsWith(JOIN_PATH) && headers.upgrade?.toLowerCase() === "websocket";
 }
@@ -34,21 +34,24 @@ export function joinsSession({ url = "", headers }: IncomingMessage): boolean {
 export class Sessions {
   readonly #date: () => string;
   readonly #waiting: Map<string, Launched> = new Map();
-  /** Loaded with the first session: most masters never have one. */
+  /** Loaded on the first session, because most masters never have one. */
   #ws: { readonly server: WebSocketServer; readonly streamOf: (socket: WebSocket) => Duplex } | null = null;
 
   constructor(date: () => string) {
     this.#date = date;
   }
 
-  /** Answers with the name by which the page joins; nobody else knows it, and it is good for once. Null if the agent has answered. */
+  /**
+   * Replies with a secret, single-use session id for the browser to join. Returns null if the agent's error response
+   * was relayed instead.
+   */
   async launch(
     agent: FarEnd,
     call: string,
     { authorization }: OutgoingHttpHeaders,
     response: ServerResponse,
   ): Promise<Reply | null> {
-    if (this.#waiting.size >= SESSIONS_WAITING_MAX) return text(503, "Too many sessions wait to be joined");
+    if (this.#waiting.size >= SESSIONS_WAITING_MAX) return text(503, "Too many sessions are waiting to be joined");
     this.#ws ??= await loadWs();
     const shown = authorization === undefined ? {} : { authorization };
     const headers = {
@@ -109,7 +112,7 @@ function connect(page: WebSocket, stream: Duplex, { agent, authorization, output
   input.once("response", (answer) => {
     answer.resume();
     const { statusCode = 0 } = answer;
-    if (statusCode >= 400) page.close(POLICY_VIOLATION, `The agent takes no input (${statusCode})`);
+    if (statusCode >= 400) page.close(POLICY_VIOLATION, `The agent rejected the input (${statusCode})`);
   });
   page.once("close", () => {
     output.destroy();

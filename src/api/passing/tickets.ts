@@ -1,5 +1,6 @@
-// What others are shown of whoever asks by way of this master. Agents: not the caller's secret or token, which they could use at the
-// masters, but a ticket that the leader gives for it. And of a caller who has shown a certificate: a token in its place.
+// Substitute credentials for proxied requests. An agent gets a ticket from the leader instead of the client's secret or
+// token, which it could otherwise use against the masters. A client certificate cannot be forwarded, so it is replaced
+// by a token.
 import { headerOf } from "../../contract/authorization.ts";
 import type { Caller } from "../../contract/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -7,13 +8,13 @@ import { type Reply, text } from "../http/reply.ts";
 import { TICKET_USED_MS_MAX, TICKETS_KEPT_MAX } from "./limits.ts";
 import { type FarEnd, send } from "./relay.ts";
 
-/** The header Authorization, or why there is none. */
+/** The value of the Authorization header, or the error reply. */
 type Shown = Result<string, Reply>;
 
 export interface TicketWanted {
   readonly leader: FarEnd;
   readonly agent: FarEnd;
-  /** By which the caller is known. */
+  /** The client's Authorization header. */
   readonly authorization: string;
 }
 
@@ -21,7 +22,7 @@ export class Tickets {
   readonly #known: Map<string, { readonly shown: Promise<Shown>; readonly untilMs: number }> = new Map();
   readonly #tokenFor: (caller: Caller) => Promise<Reply>;
 
-  /** @param tokenFor answers with a token for that caller */
+  /** @param tokenFor returns a reply that contains a token for the principal */
   constructor(tokenFor: (caller: Caller) => Promise<Reply>) {
     this.#tokenFor = tokenFor;
   }
@@ -41,8 +42,8 @@ export class Tickets {
   async #kept(key: string, nowMs: number, make: () => Promise<Shown>): Promise<Shown> {
     const before = this.#known.get(key);
     if (before !== undefined && before.untilMs > nowMs) return await before.shown;
-    // A leader that dies while it answers must not be remembered.
-    const shown = make().catch(() => err(text(503, "The leader gave no ticket: ask again")));
+    // A failure, such as the leader crashing during its response, must not be cached.
+    const shown = make().catch(() => err(text(503, "The leader did not issue a ticket: try again")));
     this.#known.delete(key);
     this.#known.set(key, { shown, untilMs: nowMs + TICKET_USED_MS_MAX });
     const [oldest] = this.#known.keys();
@@ -60,13 +61,13 @@ async function ticketFor({ leader, agent, authorization }: TicketWanted): Promis
   const answer = await send(leader, errand, new AbortController().signal);
   if ("body" in answer) return err(answer);
   const said = Buffer.concat(await answer.toArray()).toString("utf8");
-  // A master of an older version belongs to the cluster.
+  // A cluster with an older master does not issue tickets.
   if (answer.statusCode === 404) return ok(authorization);
-  if (answer.statusCode !== 200) return err(text(503, said || "The leader gives no ticket for the agent"));
+  if (answer.statusCode !== 200) return err(text(503, said || "The leader did not issue a ticket for the agent"));
   return ok(headerWith(said));
 }
 
-/** @param said a master's answer that has a token */
+/** @param json a master's response body that contains a token */
 function headerWith(said: string): string {
   const { token } = JSON.parse(said) as { readonly token: string };
   return headerOf({ kind: "bearer", token });

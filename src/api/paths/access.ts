@@ -1,5 +1,5 @@
-// /tepui/v1/whoami, /can-i, /login and /tokens: who the caller is, what it may do and why, and the tokens by which callers are
-// known. `tepui login`, `tepui can-i` and `tepui tokens` ask here.
+// /tepui/v1/whoami, /can-i, /login and /tokens: the client's identity, its permissions, and token management. Used by
+// `tepui login`, `tepui can-i` and `tepui tokens`.
 import { createHash } from "node:crypto";
 import type { Subject } from "../../access/actions.ts";
 import { CALLER_ROLES, type Caller, callerWith, isCallerRole } from "../../access/callers.ts";
@@ -22,13 +22,13 @@ import type { PathRequest } from "./request.ts";
 
 export function whoAmI({ gate }: ApiContext, { caller }: PathRequest): Reply {
   const serviceRules = serviceRulesOf(gate.acls(), caller);
-  // Agents apply them to the tasks of services and jobs.
+  // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
   return json({ name: caller?.name ?? null, role: caller?.role ?? null, ...rules });
 }
 
 export function signInPlace({ signIn }: ApiContext): Reply {
-  if (signIn === null) return text(404, "Nobody signs in here: this master has no --oidc-issuer");
+  if (signIn === null) return text(404, "Single sign-on is not configured: this master has no --oidc-issuer");
   return json({ issuer: signIn.issuer, client_id: signIn.clientId });
 }
 
@@ -39,16 +39,16 @@ export async function canI(
   const { words, as } = fieldsIn(body);
   const caller = as === undefined || asking === null ? asking : certified(context, as);
   if (caller === null && asking !== null)
-    return text(401, "The certificate is revoked, or there is no such role as it names");
+    return text(401, "The certificate is revoked, or names an unknown role");
   const question = Array.isArray(words) && words.every(isText) ? questionIn(words) : null;
-  if (question === null) return badRequest(`Ask in words such as: ${EXAMPLES.join("; ")}`);
+  if (question === null) return badRequest(`Expecting a query such as: ${EXAMPLES.join("; ")}`);
   const subject = subjectOf(context.master.state(), question);
   if (subject === null)
     return confirmed(context, text(404, `No ${question.named} is called '${question.name}'`), target);
   const { permission } = question;
   const verdict = context.gate.verdict(caller, { permission, subject });
   const name = caller?.name ?? null;
-  // Whose something is, is for those who may see it.
+  // Reveals an object's owner only to principals that may view the object.
   const isOwned = question.named === "task" || question.named === "framework";
   const isSeen = as === undefined && context.gate.sees(caller, { permission: "view_frameworks", subject });
   const isHidden = isOwned && !isSeen;
@@ -56,14 +56,17 @@ export async function canI(
   return await confirmed(context, json({ name, permission, subject: shown, ...verdict }), target);
 }
 
-/** Who has shown a certificate to a framework's server, which asks what that one may do. */
+/**
+ * Resolves `as`: a certificate that a client presented to a framework's server, which now checks that client's
+ * permissions.
+ */
 function certified({ master }: ApiContext, as: unknown): Caller | null {
   const { name, role, id } = fieldsIn(JSON.stringify(as));
   if (isText(id) && master.state().revokedCertificates.has(id)) return null;
   return isText(name) && isText(role) ? callerWith(name, role) : null;
 }
 
-/** Null if nothing is called so. */
+/** Returns null if no task or framework has that name. */
 function subjectOf(state: ClusterState, { named, name }: Question): Subject | null {
   if (name === null || named === "nothing") return {};
   if (named !== "task" && named !== "framework") return { [named]: name };
@@ -74,10 +77,10 @@ function subjectOf(state: ClusterState, { named, name }: Question): Subject | nu
   return found === undefined ? null : (subjectOfFramework(state, found.frameworkId) ?? null);
 }
 
-/** For one who has shown a secret: a token in its place, so that the secret need not be kept. */
+/** Exchanges a secret for a token, so that the client need not store the secret. */
 export async function login(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
   if (caller === null || caller.isBySecret !== true)
-    return badRequest("Log in with a principal and its secret: a token is one already");
+    return badRequest("Log in with a principal and its secret, not with a token");
   return await create(
     context,
     { principal: caller.name, role: caller.role ?? null, lifeMs: LOGIN_MS },
@@ -86,7 +89,7 @@ export async function login(context: ApiContext, { caller, target }: PathRequest
 }
 
 export async function logout(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
-  if (caller?.tokenId === undefined) return badRequest("There is no token of this cluster's to withdraw");
+  if (caller?.tokenId === undefined) return badRequest("The request has no token from this cluster to revoke");
   const outcome = await context.master.submit({ kind: "revoke-token", tokenId: caller.tokenId });
   return await replyToOutcome(context, outcome, empty(200), target);
 }
@@ -106,11 +109,11 @@ export async function createToken(context: ApiContext, { body, target }: PathReq
   const { principal, role = null, seconds = null } = fieldsIn(body);
   if (!isText(principal) || !/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
     return badRequest(
-      `"principal" has 1 to ${ID_CHARACTERS_MAX} characters, none of them a blank or a colon`,
+      `"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`,
     );
-  if (role !== null && !isCallerRole(role)) return badRequest(`"role" is one of ${CALLER_ROLES.join(", ")}`);
+  if (role !== null && !isCallerRole(role)) return badRequest(`"role" must be one of ${CALLER_ROLES.join(", ")}`);
   if (seconds !== null && !isLife(seconds))
-    return badRequest(`"seconds" is a whole number from 1 to ${TOKEN_SECONDS_MAX}`);
+    return badRequest(`"seconds" must be a whole number from 1 to ${TOKEN_SECONDS_MAX}`);
   return await create(
     context,
     { principal, role, lifeMs: seconds === null ? null : seconds * 1_000 },
@@ -118,15 +121,18 @@ export async function createToken(context: ApiContext, { body, target }: PathReq
   );
 }
 
-/** For the agent at this address, or for all if none is named. Old ones take it, too, for they ask the masters whose it is. */
+/**
+ * Issues a ticket for the agent at the given address, or for all agents. Older agents accept it too, because they ask
+ * the masters to identify it.
+ */
 export async function createTicket(
   context: ApiContext,
   { body, caller, target }: PathRequest,
 ): Promise<Reply> {
-  // Only the agent may know this caller: then it has to be shown what the masters were.
-  if (caller === null) return text(404, "Nobody is known here by this request");
+  // The principal may be known only to the agent. The 404 makes the client present its original credential there.
+  if (caller === null) return text(404, "The request is not authenticated");
   const { format, agents } = context.master.state();
-  if (format < CERTIFICATES_SINCE) return text(404, "A master of an older version belongs to the cluster");
+  if (format < CERTIFICATES_SINCE) return text(404, "The cluster has a master of an older version");
   const { agent } = fieldsIn(body);
   const onlyAt = agent === undefined ? "*" : isText(agent) ? agentAt(agents, agent) : null;
   if (onlyAt === null) return confirmed(context, badRequest(`There is no agent at ${agent}`), target);
@@ -135,14 +141,15 @@ export async function createTicket(
 }
 
 /**
- * For one whom a master knows by a certificate, which it cannot show to others: a token with which it asks them as that caller.
- * @param context whose master signs nothing: the caller has not asked for a token, and it is none of its orders
+ * Issues a short-lived token with which a master proxies requests for a client that authenticated with a certificate.
+ * @param context must not record the principal on commands: the client did not request this token, so it is not an
+ * operator action
  */
 export async function standInFor(context: ApiBasics, { name: principal, role }: Caller): Promise<Reply> {
   return await create(context, { principal, role: role ?? null, lifeMs: TICKET_MS }, "/");
 }
 
-/** The id of the agent at `host:port`. */
+/** Returns the id of the agent at `host:port`. */
 function agentAt(agents: ClusterState["agents"], text: string): string | null {
   const address = readAddress(text, DEFAULT_PORTS.agent);
   if (!address.ok) return null;

@@ -1,5 +1,5 @@
-// Every path but those where calls are posted: who answers it, by which method, and what it may need; then its handler, or the
-// call that it stands for.
+// Serves every endpoint other than the operator and scheduler APIs: checks leadership, method and permissions, then
+// runs the endpoint's handler or the equivalent operator call.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { workloadsOf } from "../../access/workloads.ts";
 import { MASTER_PATHS, type PathName, type PathRow } from "../../contract/master-calls.ts";
@@ -38,7 +38,7 @@ export class PathEndpoint {
     this.#allowsJsonp = allowsJsonp;
   }
 
-  /** Null if the client has gone. */
+  /** Returns null if the handler wrote the response itself or the client has disconnected. */
   async handle(exchange: PathExchange, { route, rest }: Routed<PathRoute>): Promise<Reply | null> {
     const { method = "GET", url = "/" } = exchange.request;
     const query = new URLSearchParams(url.split("?").slice(1).join("?"));
@@ -102,10 +102,10 @@ function storeNameIn(rest: string): string {
   return store.ok ? (store.value?.name ?? "") : "";
 }
 
-const NOT_ALL = "This tells of everything in the cluster, and rules keep some of that from you";
+const NOT_ALL = "This endpoint covers the whole cluster, and you are not authorized to view all of it";
 
 const JSONP_REFUSED =
-  "jsonp lets every page that somebody opens read this; start the masters with --allow-jsonp to have it all the same";
+  "jsonp is disabled because it lets any website read this response; start the masters with --allow-jsonp to enable it";
 
 function isCallPath(name: PathName): name is keyof typeof CALL_READERS {
   return Object.hasOwn(CALL_READERS, name);

@@ -1,5 +1,5 @@
-// What answers each path, and the call that each older way to change something stands for. What they need stands in their rows
-// of the table, src/contract/master-calls.ts.
+// The handler of each endpoint, and the parser that turns each legacy write endpoint into an operator call. Their
+// permissions are declared in the table of master calls in src/contract.
 
 import { AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
 import type { Pieces } from "../../contract/composed.ts";
@@ -47,7 +47,7 @@ import { readWeights, weights } from "./weights.ts";
 import { whyReply } from "./why.ts";
 
 type Paths = typeof MASTER_PATHS;
-/** Those that stand for calls. */
+/** The endpoints that map to operator calls. */
 type CallPath = {
   [Name in PathName]: Paths[Name] extends { readonly does: string } ? Name : never;
 }[PathName];
@@ -109,7 +109,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, ReadHan
   "POST /tepui/v1/stores": changeStore,
   "DELETE /tepui/v1/stores": removeStore,
   "ANY /tepui/v1/agent": () =>
-    text(426, "Agents connect here, by an HTTP upgrade", ["Upgrade", AGENT_CONNECTION_UPGRADE]),
+    text(426, "Agents connect here with an HTTP upgrade", ["Upgrade", AGENT_CONNECTION_UPGRADE]),
 };
 
 export const CALL_READERS: { readonly [Name in CallPath]: CallReader<Paths[Name]["does"]> } = {
@@ -131,7 +131,7 @@ function versionJson(context: ApiContext): string {
   return JSON.stringify(Object.fromEntries(Object.entries(version).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
-/** To the leader, also if that is this master. */
+/** Redirects to the leader, even if that is this master. */
 function redirectToLeader(context: ApiContext): Reply {
   if (!context.isLeading()) return redirectTo(context, context.master.status().leader, "");
   return redirect(`//${addressText(context.advertised())}`);

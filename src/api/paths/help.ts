@@ -1,4 +1,4 @@
-// `/help`: every path and every call of a master with what it needs, out of the table.
+// `/help`: lists every endpoint and call of a master with the permissions that it requires.
 import { MASTER_CALLS, MASTER_PATHS, type PathRow, SCHEDULER_CALLS } from "../../contract/master-calls.ts";
 import type { Reply } from "../http/reply.ts";
 
@@ -10,8 +10,8 @@ const STYLE =
 export function help(): Reply {
   const page = [
     `<!doctype html><html lang="en"><head><meta charset="utf-8"><title>Help</title><style>${STYLE}</style></head><body>`,
-    "<h1>What this master answers</h1>",
-    "<p>Each path is there below <code>/master</code> too. The right column names the permissions that a caller needs.</p>",
+    "<h1>Endpoints of this master</h1>",
+    "<p>Each path is also served under <code>/master</code>. The right column lists the required permissions.</p>",
     ...table("Paths", paths()),
     ...table("POST /api/v1", MASTER_CALLS),
     ...table("POST /api/v1/scheduler", SCHEDULER_CALLS),

@@ -1,6 +1,6 @@
-// Bodies of our own calls: an object of JSON, of which each field is looked at by who needs it.
+// Helpers for the JSON bodies of Tepui's own endpoints. Each handler validates the fields that it uses.
 
-/** Without any if it is no JSON object. */
+/** Returns an empty object if the body is not a JSON object. */
 export function fieldsIn(body: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(body);

@@ -1,4 +1,4 @@
-// What a master says of its own process and machine: its log, how much it logs, and the load.
+// Endpoints about a master's own process and host: its log file, log level and system load.
 import { filesRoute } from "../../contract/file-answers.ts";
 import { systemStats as statsOfMachine } from "../../contract/system-stats.ts";
 import { toggled } from "../../contract/verbosity.ts";
@@ -15,7 +15,7 @@ export function toggleLogging({ verbosity }: ApiContext, { query }: PathRequest)
   return said === "" ? empty(status) : text(status, said);
 }
 
-/** The answer may be long, and goes out as the file is read. */
+/** Streams the response as the file is read. */
 export function files(path: "/files/browse" | "/files/read" | "/files/download"): ReadHandler {
   return async (context, _request, { request, response }) => {
     await filesRoute(context.files, path, request, response);
@@ -23,10 +23,10 @@ export function files(path: "/files/browse" | "/files/read" | "/files/download")
   };
 }
 
-/** The names of the files that are shown, each with its path. */
+/** Maps the name of each served file to its path on disk. */
 export function shownFiles({ logFile }: ApiContext, { jsonp }: PathRequest): Reply {
   return legacyJson(JSON.stringify(logFile === null ? {} : { [OWN_LOG]: logFile }), jsonp);
 }
 
-/** By which callers know the master's own log. */
+/** The name of the master's log in the files API. */
 export const OWN_LOG = "/master/log";

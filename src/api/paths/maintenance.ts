@@ -36,7 +36,7 @@ export const readMachinesComingUp: CallReader<"STOP_MAINTENANCE"> = (request) =>
   return "status" in machines ? machines : { type: "STOP_MAINTENANCE", stop_maintenance: machines };
 };
 
-/** The body is a list of machines. */
+/** Parses a body that is a JSON list of machines. */
 function machinesIn({ body }: PathRequest): { readonly machines: readonly MachineID[] } | Reply {
   const wrapped = wrappedList(body, "machines");
   if (wrapped == null) return badRequest("Failed to parse the list of machines: expecting a JSON array");
@@ -44,7 +44,7 @@ function machinesIn({ body }: PathRequest): { readonly machines: readonly Machin
   return decoded.ok ? { machines: decoded.value.machines ?? [] } : badRequest(withoutHead(decoded.error));
 }
 
-/** What is wrong alone, as these endpoints say it. */
+/** Strips the prefix that these endpoints omit from decoding errors. */
 function withoutHead(error: string): string {
   return error.replace(/^Failed to convert JSON into \w+ protobuf: /, "");
 }

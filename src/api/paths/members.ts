@@ -1,5 +1,5 @@
-// /tepui/v1/members: GET tells who belongs to the cluster and how far the leader has brought each; POST changes it or
-// hands leadership over. Answered by the leader; the others redirect there. For `tepui members`.
+// /tepui/v1/members, used by `tepui members`. GET lists the members and their replication progress. POST changes the
+// membership or transfers leadership. Followers redirect to the leader.
 import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
 import type { MembershipChange, MembersOutcome, TransferOutcome } from "../../master/members.ts";
@@ -19,8 +19,8 @@ export async function changeMembers(
   const order = orderOf(body);
   if (typeof order === "string") return badRequest(order);
   const { master, tracer } = context;
-  // Raft has no room for it.
-  if (caller !== null) tracer.info("change of members asked for", { ...order, by: caller.name });
+  // Logged here because Raft's configuration entries cannot record the principal.
+  if (caller !== null) tracer.info("membership change requested", { ...order, by: caller.name });
   if (order.kind === "transfer")
     return transferred(context, await master.transferLeadership(order.to), target);
   return changed(context, await master.changeMembers(order), target);
@@ -55,7 +55,7 @@ function json(value: object, status = 200): Reply {
   return { ...legacyJson(JSON.stringify(value), null), status };
 }
 
-/** The order in a body, or what is wrong with it. */
+/** Returns the requested change, or a validation error. */
 function orderOf(body: string): Order | string {
   const fields = parsed(body);
   if (fields === null) return "Expecting a JSON object";
@@ -97,7 +97,7 @@ function parsed(body: string): Fields | null {
 
 const NAME_RULE = `1 to ${ID_CHARACTERS_MAX} characters without spaces, "=", "," and ";"`;
 
-/** What `tepui master --member` can say. */
+/** Accepts the names that `tepui master --member` can express. */
 function isMemberName(name: string): boolean {
   return name.length <= ID_CHARACTERS_MAX && /^[^\s=,;]+$/.test(name);
 }

@@ -1,4 +1,4 @@
-// `/quota`: the quotas of roles, with POST one for a role that has none, and with DELETE `/quota/ROLE` the end of one.
+// `/quota`: GET lists the quotas, POST sets one for a role that has none, and DELETE `/quota/ROLE` removes one.
 import { decodeJson, encodeJson } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import { type ApiContext, confirmed } from "../context.ts";
@@ -17,14 +17,14 @@ export const readQuota: CallReader<"SET_QUOTA"> = ({ body }) => {
   return badRequest(`Failed to parse set quota request JSON '${body}': ${decoded.error}`);
 };
 
-/** The role is all that follows, for it may have slashes. */
+/** The role is the whole rest of the path, because it may contain slashes. */
 export const readQuotaToRemove: CallReader<"REMOVE_QUOTA"> = ({ rest, target }) => {
   const role = roleOf(rest.slice(1));
   if (role !== null && role !== "") return { type: "REMOVE_QUOTA", remove_quota: { role } };
   return badRequest(`${quotaNotRemoved(target)}: Expecting 'quota/<role>' in the path`);
 };
 
-/** Null if it cannot be decoded. */
+/** Returns null for invalid percent-encoding. */
 function roleOf(encoded: string): string | null {
   try {
     return decodeURIComponent(encoded);

@@ -1,4 +1,4 @@
-// A request to a path, as far as what answers it looks at it.
+// The request and handler types of the endpoints.
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { Named } from "../../contract/master-calls.ts";
@@ -12,23 +12,23 @@ export interface PathRequest {
   /** Path and query. */
   readonly target: string;
   readonly query: URLSearchParams;
-  /** What the answer is to be wrapped in. */
+  /** The JSONP callback to wrap the response in. */
   readonly jsonp: string | null;
   readonly body: string;
-  /** Null for one whom nobody knows. */
+  /** Null for an anonymous client. */
   readonly caller: Caller | null;
-  /** What follows the route in the path: "", or from a slash on. */
+  /** The part of the path after the route: empty, or starting with a slash. */
   readonly rest: string;
 }
 
-/** Null where it has answered by itself. */
+/** Returns null if the handler has written the response itself. */
 export type ReadHandler = (
   context: ApiContext,
   request: PathRequest,
   exchange: { readonly request: IncomingMessage; readonly response: ServerResponse },
 ) => Reply | null | Promise<Reply | null>;
 
-/** The call that a request stands for, or what is wrong with it. */
+/** Returns the operator call that a request maps to, or an error reply. */
 export type CallReader<Type extends Named<MasterCallType>> = (
   request: PathRequest,
 ) => (MasterCall & { readonly type: Type }) | Reply;

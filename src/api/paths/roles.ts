@@ -1,4 +1,4 @@
-// `/roles`: what the roles weigh and hold, in numbers.
+// `/roles`: each role's weight, quota and resources, as plain numbers.
 import type { Resources } from "../../allocator/resources.ts";
 import { add, scalarOf } from "../../allocator/resources.ts";
 import { compareText } from "../../kernel/ids.ts";
@@ -37,7 +37,7 @@ function amounts(millis: ReadonlyMap<string, number>): Json {
   );
 }
 
-/** One number for each name: of ranges and sets how many are in them. */
+/** Returns one number per resource name. Ranges and sets are counted by their elements. */
 function quantities(resources: Resources): Json {
   const sums = new Map<string, number>();
   for (const { name, value } of resources) {

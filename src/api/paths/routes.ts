@@ -1,31 +1,34 @@
-// The routes of a master: where each leads, and what a path takes by which method.
+// A master's routing table: maps a path and method to an endpoint.
 import { MASTER_PATHS, type PathName, type PathRow } from "../../contract/master-calls.ts";
 import { longestRoute, type Routed } from "../../contract/routes.ts";
 
-/** Where calls are posted, or a path with what it takes. */
+/** One of the two v1 APIs, or a path with its methods. */
 export type Route = "scheduler" | "operator" | PathRoute;
 
 export interface PathRoute {
   readonly byMethod: ReadonlyMap<string, PathName>;
-  /** The same for all of a path. */
+  /** Which masters serve the path. The same for all of its methods. */
   readonly by: PathRow["by"];
 }
 
 const ROUTES = routesOf(Object.keys(MASTER_PATHS) as readonly PathName[]);
 
-/** Null if nothing begins the path. Mesos allows `/master` before every one. @param target path and query */
+/**
+ * Returns null if no route is a prefix of the path. As in Mesos, every path may start with `/master`.
+ * @param target path and query
+ */
 export function routeOf(target: string): Routed<Route> | null {
   const query = target.indexOf("?");
   const path = query < 0 ? target : target.slice(0, query);
   return longestRoute(ROUTES, path.startsWith("/master/") ? path.slice("/master".length) : path);
 }
 
-/** Undefined if the path does not take the method. */
+/** Returns undefined if the path does not support the method. */
 export function rowOf({ byMethod }: PathRoute, method: string): PathName | undefined {
   return byMethod.get(method) ?? byMethod.get("ANY");
 }
 
-/** Whether nobody has to say who asks. */
+/** Whether the endpoint is served without authentication. */
 export function isOpenTo(route: Route, method = "GET"): boolean {
   const name = typeof route === "string" ? undefined : rowOf(route, method);
   const row: PathRow | undefined = name === undefined ? undefined : MASTER_PATHS[name];

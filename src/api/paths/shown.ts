@@ -1,5 +1,5 @@
-// Agents, frameworks, tasks and offers in the form that Mesos had before its v1 API, which web pages and scripts still read. It
-// says `slave` for agent; times are seconds, resources one object of numbers and texts.
+// Renders agents, frameworks, tasks and offers in Mesos' pre-v1 JSON, which dashboards and scripts still read. Agents
+// are called `slave`, times are in seconds, and resources are one object of numbers and strings.
 import { format } from "../../allocator/resource-text.ts";
 import { add, NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
@@ -63,7 +63,7 @@ export function agentOf(agent: Agent, usage: Usage): Json {
   };
 }
 
-/** With its resources one by one, as `/slaves` shows it. */
+/** Adds the `_full` resource lists that `/slaves` includes. */
 export function wholeAgentOf(agent: Agent, usage: Usage): Json {
   const total = totalOfAgent(agent);
   const unreserved = total.filter((each) => reservationRole(each) === null);
@@ -85,7 +85,7 @@ function resourceJson(resource: WireResource): unknown {
   return JSON.parse(encodeJson(messageTypes.Resource, resource));
 }
 
-/** What a summary shows of a framework. */
+/** The framework fields of `/state-summary`. */
 export function frameworkSummary({ spec, id, connection }: Framework, usage: Usage): Json {
   const info = spec.wire as unknown as FrameworkInfo;
   const connected = connection.kind === "connected";
@@ -103,7 +103,7 @@ export function frameworkSummary({ spec, id, connection }: Framework, usage: Usa
   };
 }
 
-/** Its tasks and offers are lists of their own. */
+/** The task and offer lists are placeholders that `spliceLists` fills in. */
 export function frameworkOf(framework: Framework, usage: Usage, executors: readonly Executor[]): Json {
   const { spec } = framework;
   const { labels } = spec.wire as unknown as FrameworkInfo;
@@ -195,7 +195,7 @@ export function offerOf({ id, frameworkId, agentId, role, resources }: Offer): J
 
 const ALWAYS_SHOWN = ["disk", "mem", "gpus", "cpus"] as const;
 
-/** One number or text for each name, whatever the reservations. */
+/** Returns one number or string per resource name, ignoring reservations. */
 export function amounts(resources: Resources): Json {
   const names = new Set([...ALWAYS_SHOWN, ...resources.map(({ name }) => name)]);
   return Object.fromEntries([...names].map((name) => [name, amountOf(resources, name)]));
@@ -206,7 +206,7 @@ function amountOf(resources: Resources, name: string): number | string {
   return kind === "scalar" ? scalarOf(resources, name) / 1_000 : listOf(resources, name);
 }
 
-/** Of ranges and sets all that there are, as one. */
+/** Merges all ranges or sets with that name into one string. */
 function listOf(resources: Resources, name: string): string {
   const all = resources
     .filter((resource) => resource.name === name)
@@ -243,7 +243,7 @@ function reservationRole(resource: Resources[number]): string | null {
   return shown?.reservations?.at(-1)?.role ?? null;
 }
 
-/** A message under its name, as the v1 API would write it; nothing if there is none. */
+/** Returns `{[name]: message}` in the v1 API's JSON, or an empty object if the message is undefined. */
 function part<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
   return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

@@ -1,4 +1,4 @@
-// GET /state, and its parts /slaves and /frameworks: long lists out of pages that are kept from answer to answer.
+// GET /state and its parts /slaves and /frameworks, built from cached pages.
 import { type Pieces, TextPieces } from "../../contract/composed.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
@@ -20,7 +20,7 @@ import type { OwnFacts } from "../types.ts";
 import { agentOf, frameworkOf, type Json, offerOf, taskOf, wholeAgentOf } from "./shown.ts";
 
 interface AboutMaster extends Pick<ApiBasics, "advertised" | "startedAt" | "flags"> {
-  /** Left out, or null, where the master that answers leads. */
+  /** Returns the leader's details. Absent or null if this master is the leader. */
   leads?(): OwnFacts["advertised"] | null;
 }
 
@@ -33,7 +33,7 @@ export class LegacyState {
     this.#context = context;
   }
 
-  /** Nothing is kept for the next answer any longer. */
+  /** Clears the page caches. */
   forget(): void {
     this.#kept.forget();
     this.#keptWholeAgents.forget();
@@ -69,7 +69,7 @@ export class LegacyState {
     return objectWith(shown, { slaves, frameworks, completed_frameworks });
   }
 
-  /** @param wanted the id of the only one; null for all */
+  /** @param wantedId selects one agent; null selects all */
   *slaves(moment: Moment, wanted: string | null): Steps<Pieces> {
     const { agents } = yield* clusterUsage(moment);
     const reachable = agents.filter(({ agent }) => isReachable(agent));
@@ -83,7 +83,7 @@ export class LegacyState {
     return objectWith({ slaves: [], recovered_slaves: [] }, { slaves });
   }
 
-  /** @param wanted the id of the only one; null for all */
+  /** @param wantedId selects one framework; null selects all */
   *frameworks(moment: Moment, wanted: string | null): Steps<Pieces> {
     const cluster = yield* clusterUsage(moment);
     const isWanted = ({ id }: Framework) => wanted === null || id === wanted;
@@ -138,12 +138,12 @@ const OFFERS: ListKind<Offer, Offer> = {
   encode: (offer) => item(offerOf(offer)),
 };
 
-/** Items of a list have a comma before each. */
+/** Encodes a list item with a leading comma. */
 export function item(shown: Json): string {
   return `,${JSON.stringify(shown)}`;
 }
 
-/** The object's JSON, with these lists in the places of its own. */
+/** Encodes an object as JSON, replacing the given fields with lists that are already encoded. */
 export function objectWith(shown: Json, lists: { readonly [field: string]: Pieces }): Pieces {
   const pieces = new TextPieces();
   let separator = "{";

@@ -1,5 +1,5 @@
-// GET /tepui/v1/status: how this master sees itself and its group, for `tepui state`. Every master answers it itself;
-// nothing in it is confirmed by the others.
+// GET /tepui/v1/status, used by `tepui state`: this master's own view of itself and the Raft group. Every master serves
+// it without confirmation from the others.
 
 import type { MemberView } from "../../master/members.ts";
 import type { MasterStatus } from "../../master/types.ts";
@@ -12,26 +12,26 @@ interface MasterStatusView {
   readonly version: string;
   readonly role: string;
   readonly term: number;
-  /** Member that leads, and its API's `host:port`; null if none is known. */
+  /** The leader and the `host:port` of its API, or null if no leader is known. */
   readonly leader: { readonly id: string; readonly apiAddress: string | null } | null;
-  /** It leads and takes commands. */
+  /** Whether this master is the leader and accepts commands. */
   readonly ready: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
-  /** Events applied since the log began. */
+  /** The number of events applied since the start of the log. */
   readonly events: number;
   /** The prefix of the ids of frameworks and agents. */
   readonly clusterId: string | null;
-  /** Of the group of masters: another one after `tepui recover`. Null while this master knows of none. */
+  /** The id of the Raft group, which changes with `tepui recover`. Null until this master knows it. */
   readonly groupId: string | null;
-  /** Why this master does not stand for election, and what helps where nobody leads; null if it does. */
+  /** Why this master cannot stand for election, and what to do if there is no leader. Null if it can. */
   readonly impediment: string | null;
-  /** Whether the archive of this master's log works, and if not why and since when (wall time, ms); null without one. */
+  /** Whether log archiving works, and if not, why and since when (wall-clock ms). Null without an archive. */
   readonly archive: MasterStatus["archive"];
-  /** Why strangers may do as they like, and how to end it; null if they may not. */
+  /** Why unauthenticated clients have full access and how to fix that, or null if they do not. */
   readonly openness: string | null;
-  /** Certificates and tokens that end soon; those of callers are known to the leader. */
+  /** Certificates and tokens that expire soon. Only the leader reports those of clients. */
   readonly expiries: readonly Expiry[];
   readonly members: readonly MemberView[];
 }

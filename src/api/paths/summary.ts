@@ -1,5 +1,5 @@
-// GET /state-summary: agents and frameworks without their tasks, but with how many of these are in which state. What dashboards
-// ask for every few seconds.
+// GET /state-summary: agents and frameworks with task counts by state instead of tasks. Dashboards poll it every few
+// seconds.
 import type { Pieces } from "../../contract/composed.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { Moment } from "../../state/checkpoint/moment.ts";
@@ -10,7 +10,7 @@ import { KeptPages, type ListKind } from "../answers/pages.ts";
 import { agentOf, frameworkSummary } from "./shown.ts";
 import { item, objectWith } from "./state.ts";
 
-/** Those that are counted, in Mesos' order. */
+/** The task states that are counted, in Mesos' order. */
 const COUNTED = [
   "TASK_STAGING",
   "TASK_STARTING",
@@ -26,7 +26,9 @@ const COUNTED = [
 
 type Counts = Readonly<Record<string, number>>;
 
-/** Tasks by state, of one agent or framework, and with whom it shares them. */
+/**
+ * The task counts of one agent or framework, and the ids of the frameworks or agents that those tasks also belong to.
+ */
 class Tally<PartnerId extends string> {
   readonly #counts = new Map<string, number>(COUNTED.map((state) => [state, 0]));
   readonly partners = new Set<PartnerId>();
@@ -50,12 +52,12 @@ interface CountedAgent {
 export class StateSummary {
   readonly #kept = new KeptPages();
 
-  /** Nothing is kept for the next answer any longer. */
+  /** Clears the page cache. */
   forget(): void {
     this.#kept.forget();
   }
 
-  /** @param hostname of the master that answers */
+  /** @param hostname the hostname of the responding master */
   *of(moment: Moment, hostname: string): Steps<Pieces> {
     const { agents, usage } = yield* clusterUsage(moment);
     const tallies = new Map<AgentId, Tally<FrameworkId>>();

@@ -1,11 +1,11 @@
-// GET /tasks: what its query asks for.
+// GET /tasks: parses the query and serves one page of tasks.
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AskedTasks } from "../answers/questions.ts";
 import { type ApiContext, ifConfirmed } from "../context.ts";
 import { badRequest, longLegacyJson, type Reply } from "../http/reply.ts";
 import type { PathRequest } from "./request.ts";
 
-/** Tasks in an answer where none is asked for. */
+/** The page size if the query has no limit. */
 const LIMIT_DEFAULT = 100;
 
 export async function tasks(context: ApiContext, { query, target, jsonp }: PathRequest): Promise<Reply> {
@@ -32,7 +32,7 @@ function askedIn(query: URLSearchParams): Result<AskedTasks, string> {
   });
 }
 
-/** A negative one is no limit, as in Mesos. */
+/** As in Mesos, a negative value means no limit. */
 function countIn(query: URLSearchParams, name: string, otherwise: number): Result<number, string> {
   const text = query.get(name)?.trim() ?? "";
   if (text === "") return ok(otherwise);

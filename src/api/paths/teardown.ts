@@ -1,4 +1,4 @@
-// `/teardown`: a form with the id of the framework that is to end, with all its tasks.
+// `/teardown`: a form with the id of the framework to remove, together with its tasks.
 import { badRequest } from "../http/reply.ts";
 import type { CallReader } from "./request.ts";
 

@@ -1,4 +1,5 @@
-// GET /ui/…: the pages for people. They load nothing from elsewhere, and no other page may hold them.
+// GET /ui/…: serves the web UI's files. The content security policy forbids loading from other origins and embedding in
+// frames.
 import type { ApiContext } from "../context.ts";
 import { type Reply, text } from "../http/reply.ts";
 import type { PathRequest } from "./request.ts";
@@ -13,7 +14,7 @@ export async function uiReply({ ui }: ApiContext, { rest }: PathRequest): Promis
   if (file === null)
     return text(
       404,
-      "There is no such page; an installed package has them, and so has a checkout after npm ci",
+      "No such file in the web UI; an installed package includes the UI, and npm ci builds it in a checkout",
     );
   const { type, bytes, isLasting } = file;
   const about = ["Content-Type", type, "Content-Length", `${bytes.length}`];

@@ -1,4 +1,4 @@
-// `/weights`: the weights of roles as a list, and with PUT a list of new ones.
+// `/weights`: GET lists the weights of roles, and PUT updates them.
 import { decodeJson } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import { type ApiContext, confirmed } from "../context.ts";

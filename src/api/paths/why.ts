@@ -1,5 +1,5 @@
-// GET /tepui/v1/why?subject=…&needs=…: why a framework gets its offers or none, or what a task waits for, as of now. The
-// leader answers, from a state that is confirmed like that of any read.
+// GET /tepui/v1/why?subject=…&needs=…: explains why a framework does or does not get offers, or what a task is waiting
+// for. The leader serves it as a confirmed read.
 import { parse, type Resources } from "../../allocator/index.ts";
 import { isTaskCalled } from "../../contract/task-name.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -10,15 +10,15 @@ import type { ApiContext } from "../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import type { PathRequest } from "./request.ts";
 
-/** Frameworks and tasks that one name may mean in one answer. */
+/** The maximum number of matching frameworks and tasks in one response. */
 export const WHY_SUBJECTS_MAX = 16;
 
 export async function whyReply(context: ApiContext, { query, caller }: PathRequest): Promise<Reply> {
   const subject = query.get("subject") ?? "";
-  if (subject === "") return badRequest("Name a framework, a task or a role: ?subject=<id or name>");
+  if (subject === "") return badRequest("Specify a framework, a task or a role: ?subject=<id or name>");
   const wanted = wantedOf(query.get("needs") ?? query.get("wanted"));
   if (typeof wanted === "string") return badRequest(`Invalid 'needs': ${wanted}`);
-  if (!(await context.master.confirmRead())) return text(503, "Leadership was lost; ask again");
+  if (!(await context.master.confirmRead())) return text(503, "Leadership was lost; try again");
   const state = visibleState(context.master.state(), context.gate.acls(), caller);
   const isCalled = isTaskCalled(subject);
   const found = findSubjects(state, subject, (task) => isCalled(task.wire)).slice(0, WHY_SUBJECTS_MAX);
@@ -34,7 +34,7 @@ function nothingCalled({ allocator }: ClusterState, subject: string): string {
     : `No framework, task or role is called '${subject}'`;
 }
 
-/** The error as text. */
+/** Returns the resources, null if none are given, or an error message. */
 function wantedOf(given: string | null): Resources | string | null {
   if (given === null) return null;
   const wanted = parse(given);

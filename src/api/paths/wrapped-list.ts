@@ -1,8 +1,8 @@
-// Bodies that are lists in JSON, where the messages of the v1 API have the list in a field.
+// Adapts bodies that are bare JSON lists to the v1 messages that hold the list in a field.
 
 /**
- * The list as the JSON of a message that has it in this field; null if it is JSON, but no list; undefined if it is no
- * JSON, or nested too deep to be written again.
+ * Returns the JSON of a message with the list in `field`. Returns null if the body is JSON but not a list, and
+ * undefined if it is invalid JSON or too deeply nested to serialize.
  */
 export function wrappedList(text: string, field: string): string | null | undefined {
   try {

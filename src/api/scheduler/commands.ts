@@ -1,4 +1,4 @@
-// From a valid scheduler call to the command that it asks for.
+// Converts a validated scheduler call to a command.
 import type {
   OfferOperation,
   SchedulerCall,
@@ -25,13 +25,13 @@ import { taskSpec } from "../convert/tasks.ts";
 import { refuseMsOf } from "../convert/times.ts";
 import { hexOf } from "../convert/uuids.ts";
 
-/** The TaskInfos of a call as they came. */
+/** The call's TaskInfos in their original encoding. */
 export type EncodedTasks = ReadonlyMap<object, EncodedMessage> | null;
 
 /**
- * The command, or null for a call that changes nothing (REQUEST) or is not there yet. The state is read for two things
- * only: the role of the offers that an ACCEPT names, and how much the framework says of itself.
- * @param encoded what is not there is encoded anew
+ * Returns null for a call that has no effect (REQUEST) or is not implemented. The state is read only for the role of an
+ * ACCEPT's offers and the size of the FrameworkInfo.
+ * @param encoded TaskInfos missing from it are encoded here
  */
 export function commandOf(
   call: SchedulerCall,
@@ -162,7 +162,7 @@ function acceptOf(
   };
 }
 
-/** Offers of one ACCEPT have one role, or the ACCEPT is refused by `decide`. */
+/** `decide` rejects an ACCEPT whose offers have different roles, so the first known offer suffices. */
 function roleOfOffers(offerIds: readonly OfferId[], state: ClusterState): RoleName | null {
   for (const id of offerIds) {
     const offer = state.offers.get(id);
@@ -171,7 +171,7 @@ function roleOfOffers(offerIds: readonly OfferId[], state: ClusterState): RoleNa
   return null;
 }
 
-/** An operation without a type is passed over, as Mesos does. */
+/** As in Mesos, an operation without a type is skipped. */
 function operationOf(
   operation: OfferOperation,
   context: Omit<GroupContext, "operationId">,
@@ -195,7 +195,7 @@ function operationOf(
   return [{ kind: "unsupported", type, operationId }];
 }
 
-/** Null for any other operation. */
+/** Returns null unless the operation is RESERVE, UNRESERVE, CREATE or DESTROY. */
 function conversionIn(operation: OfferOperation): Omit<WireConversion, "operationId"> | null {
   const { type, reserve, unreserve, create, destroy } = operation;
   switch (type) {

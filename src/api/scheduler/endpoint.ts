@@ -1,4 +1,5 @@
-// POST /api/v1/scheduler: the checks in Mesos' order, then a command, then its outcome.
+// The scheduler API, POST /api/v1/scheduler: validates a call in Mesos' order, submits its command and responds with
+// the outcome.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { EncodedForms } from "../../contract/codec.ts";
 import { SCHEDULER_CALLS } from "../../contract/master-calls.ts";
@@ -52,9 +53,9 @@ export class SchedulerEndpoint {
   }
 
   /**
-   * Calls come by the ten thousand a second: one that is carried out waits for its body and for its commit, and for
-   * no promise but that of the commit.
-   * @param failed told of a fault of ours, at most once
+   * Handles tens of thousands of calls per second, so a successful call uses callbacks and awaits only one promise,
+   * that of its commit.
+   * @param onError called at most once, with an internal error
    */
   handle(
     request: IncomingMessage,
@@ -122,7 +123,7 @@ export class SchedulerEndpoint {
       const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
       const hasSecrets = sealed !== call;
       const command = commandOf(sealed, frameworkId, state, tasks);
-      // Encryption makes a call larger than its body was.
+      // Encryption makes a call larger than its request body.
       const bytes = hasSecrets ? Number.POSITIVE_INFINITY : bodyBytes;
       if (command === null) this.reply(exchange, ACCEPTED);
       else this.submit(exchange, this.permitted(exchange, sealed, command, hasSecrets), bytes, ACCEPTED);
@@ -216,7 +217,7 @@ export class SchedulerEndpoint {
     });
   }
 
-  /** A framework needs each of its roles. */
+  /** The principal must be authorized for each of the framework's roles. */
   private refusalOfRoles({ caller }: Exchange, info: FrameworkInfo): Reply | null {
     const { roles, principal } = frameworkSpec(info);
     const owner = principal === null ? {} : { principal };
@@ -254,7 +255,7 @@ export class SchedulerEndpoint {
     const stream = new EventStream({
       response: exchange.response,
       backlog: this.context.backlog,
-      what: "framework's stream",
+      what: "scheduler event stream",
       unsentBytesMax: this.context.limits.streamUnsentBytesMax,
       onClosed: (reason) => this.sessions.closed(streamId, reason),
     });
@@ -266,12 +267,12 @@ export class SchedulerEndpoint {
   }
 }
 
-/** One that names no principal has its caller's. */
+/** A framework without a `principal` gets the authenticated one. */
 function ownedBy(caller: Caller | null, info: FrameworkInfo): FrameworkInfo {
   return caller === null || info.principal !== undefined ? info : { ...info, principal: caller.name };
 }
 
-/** A framework is its caller's, unless it is still nobody's. */
+/** The authenticated principal must match the framework's, if the framework has one. */
 function refusalOfPrincipal(caller: Caller | null, principal: string | null): Reply | null {
   if (caller === null || principal === null || principal === caller.name) return null;
   return badRequest(
@@ -279,7 +280,7 @@ function refusalOfPrincipal(caller: Caller | null, principal: string | null): Re
   );
 }
 
-/** Every call but SUBSCRIBE carries the id of the stream that the framework has now. */
+/** Every call except SUBSCRIBE must carry the id of the framework's current stream. */
 function refusalOfStream(
   framework: Framework | undefined,
   header: string | string[] | undefined,
@@ -297,11 +298,14 @@ function refusalOfStream(
 }
 
 function tooLargeForLog(what: string): Reply {
-  const most = `what it leaves in the log would have more than ${COMMAND_BYTES_MAX} bytes (COMMAND_BYTES_MAX)`;
+  const most = `its log entry would have more than ${COMMAND_BYTES_MAX} bytes (COMMAND_BYTES_MAX)`;
   return text(413, `The ${what} is too large: ${most}`);
 }
 
-/** Protobuf is more compact than the log: what could have grown too much is measured, but for what leaves nothing there. */
+/**
+ * A command can be larger in the log than in protobuf, so commands from large bodies are measured. Reconciliation is
+ * exempt because it is not logged.
+ */
 function isTooLarge(command: Command, bodyBytes: number): boolean {
   if (command.kind === "reconcile" || command.kind === "reconcile-operations") return false;
   return (

@@ -1,4 +1,4 @@
-// From what the cluster tells a framework to the event on its stream.
+// Converts the cluster's events for a framework to the messages of the scheduler API.
 import type { MasterInfo, OperationStatus, SchedulerEvent } from "../../contract/types.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
@@ -89,7 +89,7 @@ function failureOf({
   };
 }
 
-/** Without a uuid there is nothing to acknowledge. */
+/** A status without a UUID needs no acknowledgement. */
 function finished({ operationId, agentId, uuid }: EventOf<"operation-finished">): OperationStatus {
   return {
     operation_id: { value: operationId },

@@ -1,4 +1,5 @@
-// What a framework may not do fails alone, as a task's status or an operation's end tells; the rest of its call is carried out.
+// Authorizes the operations of an ACCEPT. An unauthorized task or operation fails individually with a status update,
+// and the rest of the call proceeds.
 import { taskUser } from "../../access/task-user.ts";
 import type { Need } from "../../contract/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
@@ -6,16 +7,16 @@ import type { Accept, Operation } from "../../state/commands.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { CALL_NEEDS } from "../operator/needs.ts";
 
-/** Why not; null if all of it is allowed. */
+/** Returns the reason for the denial, or null if all requests are authorized. */
 export type Denies = (needs: readonly Need[]) => string | null;
 
 export interface Denials {
   readonly needs: Denies;
-  /** Why the secrets that these messages refer to may not be used; null if they may. */
+  /** Returns why the secrets that these messages refer to may not be used, or null if they may. */
   readonly secrets: (launched: readonly unknown[]) => string | null;
 }
 
-/** @param wire the operations of the call that the command was made of */
+/** @param wire the operations of the call that the command was built from */
 export function permittedAccept(
   accept: Accept,
   wire: readonly OfferOperation[],
@@ -23,7 +24,7 @@ export function permittedAccept(
   state: ClusterState,
   denies: Denials,
 ): Accept {
-  // Those that the command has passed over.
+  // Drops the operations that the command skipped, so that the indexes match.
   const asked = wire.filter(
     ({ type = "UNKNOWN", launch_group }) =>
       type !== "UNKNOWN" && (type !== "LAUNCH_GROUP" || launch_group !== undefined),
@@ -82,7 +83,7 @@ function runsAs(
   return { permission: "run_tasks", subject: { user: own, ...(principal === null ? {} : { principal }) } };
 }
 
-/** As an operator's call for the same. */
+/** Requires the same permissions as the equivalent operator call. */
 function needsOfConversion(from: OfferOperation, state: ClusterState): readonly Need[] {
   const call = callFor(from);
   return call === null ? [] : (CALL_NEEDS[call.type]?.(call, state) ?? []);
@@ -92,7 +93,10 @@ const NO_AGENT = { agent_id: { value: "" } };
 
 type CallFor = MasterCall & { readonly type: keyof typeof CALL_NEEDS };
 
-/** By its type: parts that belong to another one are not carried out, and must not be what is asked about. */
+/**
+ * Selects the payload by the operation's type. Other payloads are never executed, so authorizing one of them would
+ * bypass the check.
+ */
 function callFor(operation: OfferOperation): CallFor | null {
   const { type, reserve, unreserve, create, destroy, grow_volume, shrink_volume } = operation;
   switch (type) {

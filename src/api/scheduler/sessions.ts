@@ -1,5 +1,5 @@
-// The streams of frameworks: a SUBSCRIBE waits here under its stream id until the effect of its commit binds it; from
-// then on the framework's events go to it. A stream that breaks is told to the cluster, one that the cluster ends is not.
+// The event streams of frameworks. A subscription waits under its stream id until the effect of its commit binds it to
+// the framework. A broken stream is reported to the cluster; a stream that the cluster itself ends is not.
 import { messageTypes } from "../../contract/message-types.ts";
 import type { SchedulerEvent } from "../../contract/types.ts";
 import type { FrameworkId, StreamId } from "../../kernel/ids.ts";
@@ -13,7 +13,6 @@ import { FRAMEWORK_STREAMS_MAX, HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 import { errorEvent, HEARTBEAT, schedulerEvent, subscribedEvent } from "./events.ts";
 import { updateRecord } from "./update-record.ts";
 
-/** One subscription. */
 export interface Subscription {
   readonly streamId: StreamId;
   readonly stream: EventStream;
@@ -41,17 +40,17 @@ export class FrameworkSessions {
     return this.waiting.size + this.byStream.size >= FRAMEWORK_STREAMS_MAX;
   }
 
-  /** Before its command is submitted: the effect may come before the outcome. */
+  /** Call before submitting the command, because the effect may arrive before the outcome. */
   expect(subscription: Subscription): void {
     this.waiting.set(subscription.streamId, subscription);
   }
 
-  /** The subscription is not to be: it was refused, or its client has gone. */
+  /** Discards a pending subscription that was rejected or whose client disconnected. */
   forget(streamId: StreamId): void {
     this.waiting.delete(streamId);
   }
 
-  /** Answers a subscription that is refused: a stream with one ERROR. */
+  /** Rejects a subscription with a stream that contains one ERROR event. */
   refuse(subscription: Subscription, message: string): void {
     this.forget(subscription.streamId);
     this.open(subscription, errorEvent(message));
@@ -71,7 +70,7 @@ export class FrameworkSessions {
     else bound.stream.send(record);
   }
 
-  /** The cluster ends a stream, with an ERROR event first if there is a message. */
+  /** Ends a stream on the cluster's behalf, after an ERROR event if there is a message. */
   endStream(streamId: StreamId, error: string | null): void {
     const bound = this.byStream.get(streamId);
     if (bound === undefined) return;
@@ -80,7 +79,7 @@ export class FrameworkSessions {
     bound.stream.end();
   }
 
-  /** The stream of a subscription has closed, whoever closed it. */
+  /** Called when a subscription's stream has closed, from either side. */
   closed(streamId: StreamId, reason: string): void {
     this.forget(streamId);
     const bound = this.byStream.get(streamId);
@@ -90,7 +89,10 @@ export class FrameworkSessions {
     this.reportGone(bound.frameworkId, streamId);
   }
 
-  /** Every bound stream ends; the cluster knows why. Those that wait are answered by their outcome. */
+  /**
+   * Ends all bound streams without reporting them. Pending subscriptions get their response from their command's
+   * outcome.
+   */
   endAll(): void {
     for (const bound of [...this.byStream.values()]) {
       this.unbind(bound);
@@ -98,7 +100,7 @@ export class FrameworkSessions {
     }
   }
 
-  /** Nothing is answered any more. */
+  /** Disconnects the pending subscriptions at shutdown. */
   dropWaiting(): void {
     for (const { stream } of [...this.waiting.values()]) stream.drop("shutting down");
     this.waiting.clear();
@@ -127,7 +129,7 @@ export class FrameworkSessions {
     if (!bound.stream.isClosed) bound.stream.send(recordOf(event, bound));
   }
 
-  /** One HEARTBEAT at once, then one in every interval. */
+  /** Sends a HEARTBEAT now and schedules the next. */
   private beat(bound: Bound): void {
     if (this.byStream.get(bound.streamId) !== bound) return;
     this.sendTo(bound, HEARTBEAT);
@@ -149,17 +151,20 @@ function recordOf(event: SchedulerEvent, { format }: Bound): Uint8Array {
   return encodeAsRecord(messageTypes.SchedulerEvent, format, event);
 }
 
-/** An answer to RECONCILE, of which there may be as many as the framework has tasks. */
+/** Whether the event responds to RECONCILE, which can produce one update per task. */
 function isReconciliation(event: FrameworkEvent): boolean {
   return event.kind === "update" && event.reconciled === true;
 }
 
-/** Who has much to read may have the first one still before him, and would fall further behind by each repetition. */
+/**
+ * Whether the event is a retried update. A lagging client may not have read the original yet, and retries would only
+ * increase its lag.
+ */
 function isRepetition(event: FrameworkEvent): boolean {
   return event.kind === "update" && event.repeated === true;
 }
 
-/** An update whose bytes can be passed on as they came; null for any other event. */
+/** Returns a record for an update whose bytes can be forwarded unchanged, or null for any other event. */
 function recordAsIs(event: FrameworkEvent, format: Format): RecordSource | null {
   if (event.kind !== "update" || event.before !== undefined || format !== "protobuf") return null;
   return updateRecord(event.status);

@@ -1,5 +1,4 @@
-// UPDATE_FRAMEWORK: what Mesos refuses in it for its form, and the command. Whether it changes what must not change is
-// for `decide`.
+// Validates UPDATE_FRAMEWORK as Mesos does and builds its command. `decide` checks that immutable fields are unchanged.
 import type { RegexLimits } from "../../allocator/index.ts";
 import type { SchedulerCallUpdateFramework } from "../../contract/types.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
@@ -8,7 +7,7 @@ import type { UpdateFramework } from "../../state/commands.ts";
 import { constraintsFromWire } from "../convert/constraints.ts";
 import { frameworkSpec, problemOfFramework, problemOfSuppressed } from "../convert/frameworks.ts";
 
-/** The error is the text of the 400. */
+/** The error is the body of a 400 response. */
 export function updateCommand(
   update: SchedulerCallUpdateFramework,
   frameworkId: FrameworkId,

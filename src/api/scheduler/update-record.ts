@@ -1,5 +1,5 @@
-// The UPDATE event as a record of a protobuf stream, straight from the status' bytes: it is the most frequent thing that a
-// master says, and decoding and encoding it anew costs ten times as much.
+// Builds the protobuf record of an UPDATE event directly from the status' bytes. It is the most frequent event, and
+// decoding and encoding it again would cost ten times as much.
 import type { TaskStatus } from "../../state/model.ts";
 import type { RecordSource } from "../http/event-stream.ts";
 
@@ -9,7 +9,7 @@ const UPDATE_TAG = 0x2a;
 const STATUS_TAG = 0x0a;
 const DATA_TAG = 0x1a;
 
-/** The record, its length before it; null if the status is not encoded. */
+/** Returns the length-prefixed record, or null if the status is not in encoded form. */
 export function updateRecord({ wire, data }: TaskStatus): RecordSource | null {
   if (typeof wire === "string") return new UpdateRecord(Buffer.from(wire, "latin1"), data);
   return wire instanceof Uint8Array ? new UpdateRecord(wire, data) : null;
@@ -49,7 +49,7 @@ class UpdateRecord implements RecordSource {
   }
 }
 
-/** Of a field whose tag takes one byte. */
+/** The size of a length-delimited field with a one-byte tag. */
 function fieldSize(length: number): number {
   return 1 + varintSize(length) + length;
 }
@@ -60,7 +60,7 @@ function varintSize(value: number): number {
   return size;
 }
 
-/** @returns where the field's content goes */
+/** @returns the offset of the field's content */
 function writeHead(memory: Buffer, start: number, tag: number, length: number): number {
   let at = start;
   memory[at++] = tag;

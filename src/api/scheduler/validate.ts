@@ -1,17 +1,17 @@
-// What a scheduler call must have before anything is done, in the order and words of Mesos.
+// Validates a scheduler call, with Mesos' order of checks and error messages.
 import { SCHEDULER_CALLS } from "../../contract/master-calls.ts";
 import type { FrameworkID, FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { RECONCILED_OPERATIONS_MAX } from "../../state/limits.ts";
 import { isUuid } from "../convert/uuids.ts";
 
-/** The part of the call that must be there, by type: it is called as the call is. */
+/** The payload field that each call type requires: the type in lowercase. */
 const REQUIRED_PART: ReadonlyMap<string, keyof SchedulerCall> = new Map(
   Object.entries(SCHEDULER_CALLS)
     .filter(([, { part }]) => part === "needed")
     .map(([type]) => [type, type.toLowerCase() as keyof SchedulerCall]),
 );
 
-/** What is wrong with the call, null if nothing. */
+/** Returns the validation error, or null if the call is valid. */
 export function problemOfCall(call: SchedulerCall): string | null {
   const { type } = call;
   if (type === undefined || type === "UNKNOWN") return expecting("type");

@@ -1,5 +1,5 @@
-// /tepui/v1/stores/NAME: what frameworks keep in the cluster, for programs of any language. GET shows entries or, with `watch`,
-// goes on telling of changes; POST changes several keys at once; DELETE ends a store.
+// /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
+// streams changes. POST changes several keys atomically. DELETE removes a store.
 import type { Pieces } from "../../contract/composed.ts";
 import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
 import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
@@ -31,7 +31,7 @@ export async function changeStore(context: ApiContext, request: PathRequest): Pr
   const { query, caller, rest, body, target } = request;
   const name = storeIn(rest, ownerIn(query, caller));
   if (!name.ok) return badRequest(name.error);
-  if (name.value === null) return badRequest("Name the store: /tepui/v1/stores/NAME");
+  if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const wanted = changeIn(body);
   if (!wanted.ok) {
     const { kind, message } = wanted.error;
@@ -61,7 +61,7 @@ export async function removeStore(context: ApiContext, request: PathRequest): Pr
   const { query, caller, rest, target } = request;
   const name = storeIn(rest, ownerIn(query, caller));
   if (!name.ok) return badRequest(name.error);
-  if (name.value === null) return badRequest("Name the store: /tepui/v1/stores/NAME");
+  if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const outcome = await context.master.submit({ kind: "remove-store", store: name.value });
   return await replyToOutcome(context, outcome, json({}), target);
 }
@@ -75,7 +75,10 @@ function withSealed(wanted: Wanted, { name }: StoreName, secrets: SecretBox | nu
   return { ...wanted, put };
 }
 
-/** All that the caller may use. `resolvesSecrets`: every master resolves secret references in tasks. */
+/**
+ * Lists the stores that the principal may use. `resolvesSecrets` says that every master resolves secret references in
+ * tasks.
+ */
 function listOfStores(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
   const { gate, master } = context;
   const stores = [...master.state().stores.all.values()]
@@ -88,7 +91,7 @@ function listOfStores(context: ApiContext, { caller, target }: PathRequest): Pro
   return confirmed(context, json({ stores, resolvesSecrets }), target);
 }
 
-/** All that the reader wants, or those of the keys that there are. */
+/** Lists the entries that match the prefix, or the requested keys that exist. */
 async function listing(
   context: ApiContext,
   { target, jsonp, query }: PathRequest,
@@ -108,7 +111,7 @@ async function listing(
   return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmed(context, target);
 }
 
-/** Null when the stream has begun. */
+/** Returns null once the stream has started. */
 async function watch(
   context: ApiContext,
   { query, target }: PathRequest,
@@ -120,12 +123,12 @@ async function watch(
 ): Promise<Reply | null> {
   const after = query.get("after");
   if (after !== null && !/^\d{1,15}$/.test(after))
-    return badRequest('"after" is the revision after which changes are told: a whole number');
+    return badRequest('"after" must be a whole number: the revision after which changes are sent');
   const { master, watchers } = context;
   const { stores, eventCount } = master.state();
   const store = findStore(stores, of.name);
   const watcher = watchers.add(storeIdOf(store ?? of.name), of.reader, of.response);
-  if (watcher === null) return text(503, "Too many streams watch stores (STORE_WATCHERS_MAX)");
+  if (watcher === null) return text(503, "Too many store watches (STORE_WATCHERS_MAX)");
   const isConfirmed = master.confirmRead();
   const isKnown = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
   const first = isKnown
@@ -139,7 +142,7 @@ async function watch(
   return unconfirmed(context, target);
 }
 
-/** As they are when it is called: those that come meanwhile are held for the watcher. */
+/** Encodes the changes up to the time of the call. Later changes are buffered for the watcher. */
 async function changesSince(
   { clock, master }: ApiContext,
   { storeId, reader }: Watcher,
@@ -168,7 +171,7 @@ function wholeStore(
   return listPieces(head, wantedOf(store?.entries, reader), "]}\n", reader, clock);
 }
 
-/** Secrets are for the owner alone, whatever others may do to its stores. */
+/** Only the owner can read secrets, whatever permissions others have on its stores. */
 function readerOf(
   { secrets }: ApiContext,
   { query, caller }: PathRequest,

@@ -1,4 +1,4 @@
-// What somebody wants of a store: which one, and what is to become of it. Form only; whether it can be is decided elsewhere.
+// Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
 import type { Caller } from "../../contract/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -15,10 +15,10 @@ import {
 import type { StoreName, StoreValue } from "../../state/stores.ts";
 import { isText } from "../paths/json-body.ts";
 
-/** What a body wants, in its own words. */
+/** The change that a request body describes. */
 export type Wanted = Omit<ChangeStore, "kind" | "store" | "adopts">;
 
-/** `too-large` for what is in order but for a limit. */
+/** `too-large` is for a well-formed request that exceeds a limit. */
 export interface Fault {
   readonly kind: "malformed" | "too-large";
   readonly message: string;
@@ -26,18 +26,21 @@ export interface Fault {
 
 const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf"];
 
-/** Whose stores a request is about: the caller's own unless it names somebody; "" for a caller whom nobody knows. */
+/** Returns the owner named in the query, or else the client's principal, or "" for an anonymous client. */
 export function ownerIn(query: URLSearchParams, caller: Caller | null): string {
   return query.get("owner") ?? caller?.name ?? "";
 }
 
-/** @param rest of the path: `/NAME`. Null if it names none */
+/**
+ * Returns null if the path names no store.
+ * @param rest the rest of the path: `/NAME`
+ */
 export function storeIn(rest: string, owner: string): Result<StoreName | null, string> {
   if (rest === "" || rest === "/") return ok(null);
   const name = decoded(rest.slice(1));
   const isName = name !== null && name !== "" && !name.includes("/") && isWhole(name);
   if (!isName || name.length > STORE_NAME_CHARACTERS_MAX)
-    return err(`A store's name has 1 to ${STORE_NAME_CHARACTERS_MAX} characters, none of them a slash`);
+    return err(`A store's name must have 1 to ${STORE_NAME_CHARACTERS_MAX} characters, without slashes`);
   return ok({ owner, name });
 }
 
@@ -46,17 +49,17 @@ export function changeIn(body: string): Result<Wanted, Fault> {
   const fields = objectIn(body);
   if (fields === null) return malformed('Expecting a JSON object such as {"put": {"key": "value"}}');
   const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
-  if (unknown !== undefined) return malformed(`There is no field "${unknown}": ${FIELDS.join(", ")}`);
+  if (unknown !== undefined) return malformed(`Unknown field "${unknown}"; expecting ${FIELDS.join(", ")}`);
   const { expect = {}, put = {}, delete: deleted = [], id, frameworkId } = fields;
   if (!isObject(expect) || !Object.values(expect).every(isVersion))
-    return malformed('"expect" has a version for each key: a whole number, 0 for a key that is not there');
-  if (!isObject(put)) return malformed('"put" is an object with a value for each key');
-  if (!Array.isArray(deleted) || !deleted.every(isText)) return malformed('"delete" is a list of keys');
+    return malformed('"expect" must map each key to a version: a whole number, or 0 for a key that must not exist');
+  if (!isObject(put)) return malformed('"put" must be an object with a value for each key');
+  if (!Array.isArray(deleted) || !deleted.every(isText)) return malformed('"delete" must be a list of keys');
   if (id !== undefined && !isId(id))
     return malformed(
-      `"id" has 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, others for each change`,
+      `"id" must have 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, and be unique to the change`,
     );
-  if (frameworkId !== undefined && !isText(frameworkId)) return malformed('"frameworkId" is a text');
+  if (frameworkId !== undefined && !isText(frameworkId)) return malformed('"frameworkId" must be a string');
   const requests = requestsIn(fields.onBehalfOf ?? []);
   if (requests === null) return malformed(BAD_REQUESTS);
   const values = valuesIn(put);
@@ -74,7 +77,7 @@ export function changeIn(body: string): Result<Wanted, Fault> {
 }
 
 const BAD_REQUESTS =
-  `"onBehalfOf" is a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
+  `"onBehalfOf" must be a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
   `a list of at most ${USER_REQUEST_PATHS_MAX} names`;
 
 function requestsIn(list: unknown): Pick<Wanted, "onBehalfOf"> | null {
@@ -97,7 +100,7 @@ function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly Store
     const { value, secret = false } = isObject(given) ? given : { value: given };
     if (!isText(value) || typeof secret !== "boolean" || !isWhole(value))
       return malformed(
-        `The value of "${key}" is neither a text nor {"value": a text, "secret": true}. Put JSON in as a text`,
+        `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
       );
     if (value.length > STORE_VALUE_CHARACTERS_MAX)
       return tooLarge(
@@ -111,13 +114,13 @@ function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly Store
 function faultOfKeys({ expect, put, deleted }: Wanted): Fault | null {
   const gone = new Set(deleted);
   const both = put.find(({ key }) => gone.has(key));
-  if (both !== undefined) return { kind: "malformed", message: `"${both.key}" is to be put and deleted` };
+  if (both !== undefined) return { kind: "malformed", message: `"${both.key}" is in both "put" and "delete"` };
   const keys = new Set([...expect.map(([key]) => key), ...put.map(({ key }) => key), ...deleted]);
   for (const key of keys) {
     if (!isShort(key, STORE_KEY_CHARACTERS_MAX))
       return {
         kind: "malformed",
-        message: `A key has 1 to ${STORE_KEY_CHARACTERS_MAX} characters (STORE_KEY_CHARACTERS_MAX)`,
+        message: `A key must have 1 to ${STORE_KEY_CHARACTERS_MAX} characters (STORE_KEY_CHARACTERS_MAX)`,
       };
   }
   if (keys.size <= STORE_KEYS_PER_CHANGE_MAX) return null;
@@ -130,7 +133,7 @@ function faultOfSize({ put, deleted }: Wanted): Fault | null {
   for (const { key, value } of put) characters += key.length + value.length;
   for (const key of deleted) characters += key.length;
   if (characters <= STORE_CHANGE_CHARACTERS_MAX) return null;
-  const message = `The change has ${characters} characters, more than ${STORE_CHANGE_CHARACTERS_MAX} (STORE_CHANGE_CHARACTERS_MAX): make several`;
+  const message = `The change has ${characters} characters, more than ${STORE_CHANGE_CHARACTERS_MAX} (STORE_CHANGE_CHARACTERS_MAX): split it into several`;
   return { kind: "too-large", message };
 }
 
@@ -146,7 +149,7 @@ function isShort(value: unknown, charactersMax: number): value is string {
   return isText(value) && value !== "" && value.length <= charactersMax && isWhole(value);
 }
 
-/** Half a character would be another one in the log. */
+/** A lone surrogate would become a different character in the log's UTF-8. */
 function isWhole(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
 }

@@ -1,15 +1,18 @@
-// Values that are marked as secret, on their way into the log and back to their owner.
+// The encryption of store values that are marked as secret.
 
-/** Encrypts by a key of the cluster that is not in its log. `place` is where the value is kept: it can be read there only. */
+/**
+ * Encrypts with a cluster key that is not in the log. `location` binds a ciphertext to where it is stored: it cannot be
+ * decrypted elsewhere.
+ */
 export interface SecretBox {
   seal(value: string, place: string): string;
-  /** As `seal`, but the same value, place and key always give the same result. */
+  /** Like `seal`, but the same value, location and key always give the same result. */
   sealDeterministically(value: string, place: string): string;
-  /** Null for what another key has sealed. */
+  /** Returns null if the value was sealed with another key. */
   open(sealed: string, place: string): string | null;
 }
 
-/** The store may change hands; its name and the key stay. */
+/** Omits the owner, because a store can change owners while its name and keys stay the same. */
 export function placeOf(storeName: string, key: string): string {
   return `${storeName}/${key}`;
 }

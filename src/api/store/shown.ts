@@ -1,4 +1,4 @@
-// Entries of stores as JSON: secrets in the clear for their owner, and for nobody else.
+// Renders store entries as JSON. Secrets are decrypted only for their owner.
 import type { Pieces } from "../../contract/composed.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { StoredEntry } from "../../state/stores.ts";
@@ -6,15 +6,15 @@ import { PAGE_BYTES } from "../limits.ts";
 import { restsOf } from "../metrics/rests.ts";
 import { placeOf, type SecretBox } from "./secrets.ts";
 
-/** Whose eyes see what of a store. */
+/** The part of a store that one client reads. */
 export interface Reader {
   readonly storeName: string;
   readonly prefix: string;
-  /** Null for who may not see secrets, or where there is no key. */
+  /** Null if the client may not read secrets or the master has no key. */
   readonly secrets: SecretBox | null;
 }
 
-/** `hidden`: it is a secret that this reader, or this master, cannot see. */
+/** `hidden` marks a secret that this client may not read or this master cannot decrypt. */
 export function entryJson(entry: StoredEntry, { storeName, secrets }: Reader): string {
   const { key, value, version, secret } = entry;
   if (secret !== true) return JSON.stringify({ key, value, version });
@@ -26,7 +26,7 @@ export function entryJson(entry: StoredEntry, { storeName, secrets }: Reader): s
   );
 }
 
-/** Those that the reader wants, as they are now: entries never change, so the list may be read later. */
+/** Returns the current entries that match the prefix. Entries are immutable, so the list can be encoded later. */
 export function wantedOf(
   entries: ReadonlyMap<string, StoredEntry> | undefined,
   { prefix }: Reader,
@@ -36,7 +36,7 @@ export function wantedOf(
   return wanted;
 }
 
-/** `head`, the entries with commas between them, `tail`; made in slices that leave room for other work. */
+/** Encodes `head`, the comma-separated entries and `tail`, in time slices so that other work can run. */
 export async function listPieces(
   head: string,
   entries: readonly StoredEntry[],

@@ -1,5 +1,5 @@
-// Who watches stores: each is told of every change that is committed, in order and once, as lines of JSON. What happens while
-// the beginning of a stream is being made is held, and follows it.
+// Store watches. Each watcher gets every committed change once and in order, as JSON lines. Changes that occur while
+// the initial listing is built are buffered and sent after it.
 import type { ServerResponse } from "node:http";
 import type { Pieces } from "../../contract/composed.ts";
 import type { Timer } from "../../kernel/ports.ts";
@@ -16,9 +16,9 @@ export interface Watcher {
   readonly storeId: string;
   readonly reader: Reader;
   readonly stream: EventStream;
-  /** Changes that wait for the beginning; null once that is sent. */
+  /** Changes buffered until the initial listing is sent; null afterwards. */
   held: RecentChange[] | null;
-  /** The stream tells of all changes up to this revision. */
+  /** All changes up to this revision have been sent. */
   toldUntil: number;
   heartbeat: Timer | null;
 }
@@ -32,7 +32,7 @@ export class StoreWatchers {
     this.#context = context;
   }
 
-  /** From now on changes are held for it. Null if there are too many. */
+  /** Starts buffering changes for a new watcher. Returns null if there are too many watchers. */
   add(storeId: string, reader: Reader, response: ServerResponse): Watcher | null {
     if (this.#count >= STORE_WATCHERS_MAX) return null;
     const { backlog, limits, tracer } = this.#context;
@@ -42,10 +42,10 @@ export class StoreWatchers {
       stream: new EventStream({
         response,
         backlog,
-        what: "watch of a store",
+        what: "store watch",
         unsentBytesMax: limits.streamUnsentBytesMax,
         onClosed: (reason) => {
-          tracer.debug("watch of a store closed", { storeId, reason });
+          tracer.debug("store watch closed", { storeId, reason });
           this.remove(watcher);
         },
       }),
@@ -59,7 +59,7 @@ export class StoreWatchers {
     return watcher;
   }
 
-  /** @param first lines that tell of all up to `revision` */
+  /** @param first lines that cover everything up to `revision` */
   begin(watcher: Watcher, first: Pieces, revision: number): void {
     const { held, stream } = watcher;
     if (held === null || stream.isClosed) return;
@@ -67,7 +67,7 @@ export class StoreWatchers {
     watcher.toldUntil = revision;
     stream.open(["Content-Type", "application/x-ndjson"], this.#context.date(), first);
     for (const change of held) this.#tell(watcher, change, new Map());
-    // Meanwhile the store became another one, of whose changes it would not hear.
+    // If the store was replaced in the meantime, the watcher would miss the new store's changes.
     if (this.#byStore.get(watcher.storeId)?.has(watcher) === true) this.#beatLater(watcher);
     else stream.end();
   }
@@ -80,7 +80,7 @@ export class StoreWatchers {
     if (others.size === 0) this.#byStore.delete(watcher.storeId);
   }
 
-  /** @param change null: whoever watches has to begin anew */
+  /** @param change null ends the store's watches, so that their clients start again */
   deliver(storeId: string, change: RecentChange | null): void {
     const lines = new Map<string, Uint8Array | null>();
     for (const watcher of [...(this.#byStore.get(storeId) ?? [])]) {
@@ -94,13 +94,13 @@ export class StoreWatchers {
     for (const watchers of [...this.#byStore.values()]) for (const each of [...watchers]) this.#end(each);
   }
 
-  /** One that has not begun ends as soon as it does. */
+  /** A watch that has not started yet ends as soon as it starts. */
   #end(watcher: Watcher): void {
     this.remove(watcher);
     if (watcher.held === null) watcher.stream.end();
   }
 
-  /** @param lines those that others were told of the same change */
+  /** @param lines caches the encodings of this change across watchers */
   #tell(watcher: Watcher, change: RecentChange, lines: Map<string, Uint8Array | null>): void {
     if (change.revision <= watcher.toldUntil) return;
     const { reader, stream } = watcher;
@@ -118,7 +118,9 @@ export class StoreWatchers {
     watcher.heartbeat = this.#context.clock.after(HEARTBEAT_INTERVAL_MS, () => void this.#beat(watcher));
   }
 
-  /** Says how far the watcher knows everything, so that one that hears of no change need not begin anew elsewhere. */
+  /**
+   * Sends the current revision, so that a watcher of an idle store can resume on another master without a full listing.
+   */
   async #beat(watcher: Watcher): Promise<void> {
     const { master } = this.#context;
     const revision = master.state().eventCount;
@@ -128,12 +130,12 @@ export class StoreWatchers {
   }
 }
 
-/** Whoever reads it knows all changes up to the revision. */
+/** Tells the client that it has received all changes up to the revision. */
 export function heartbeatLine(revision: number): Uint8Array {
   return Buffer.from(`{"kind":"heartbeat","revision":${revision}}\n`);
 }
 
-/** Null if nothing of it concerns the reader. */
+/** Returns null if no changed key matches the reader's prefix. */
 export function changeLine(change: RecentChange, reader: Reader): Uint8Array | null {
   const put = change.put.filter(({ key }) => key.startsWith(reader.prefix));
   const deleted = change.deleted.filter((key) => key.startsWith(reader.prefix));

@@ -5,7 +5,10 @@ import { mapSecrets } from "../../contract/without-secrets.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { referenced } from "./references.ts";
 
-/** @param launched TaskInfos and ExecutorInfos @returns why not; null if it may */
+/**
+ * @param launched TaskInfos and ExecutorInfos
+ * @returns the reason for the denial, or null if the client is authorized
+ */
 export function deniesSecrets(
   launched: readonly unknown[],
   of: { readonly caller: Caller | null; readonly framework: FrameworkSpec; readonly state: ClusterState },

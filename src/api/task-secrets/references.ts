@@ -1,4 +1,4 @@
-// Secret references: which store entry one names. A framework reaches only the stores of its own principal.
+// Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal.
 import type { SecretReference } from "../../contract/types.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findStore, type Store } from "../../state/stores.ts";

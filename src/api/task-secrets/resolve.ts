@@ -1,5 +1,6 @@
-// Puts the values of secrets into a launch on its way to the agent: references are read from the store, encrypted values are
-// decrypted. This happens after the log, so the log never holds the values, and an agent gets only those of its own tasks.
+// Inserts secret values into a launch before it is sent to the agent: references are read from the store, and encrypted
+// values are decrypted. This happens after the commit, so the log never holds plaintext and an agent gets only the
+// secrets of its own tasks.
 import { Packr } from "msgpackr";
 import { AGENT_FRAME_BYTES_MAX, type RunGroup, type RunTask } from "../../contract/agent-protocol.ts";
 import type { Secret, SecretReference, TaskInfo } from "../../contract/types.ts";
@@ -22,11 +23,11 @@ export interface SecretSource {
   readonly box: SecretBox | null;
 }
 
-/** How a Secret begins in protobuf: type REFERENCE and its reference, or type VALUE and its value. */
+/** The first bytes of a Secret in protobuf: type REFERENCE with its reference, or type VALUE with its value. */
 const SECRET_STARTS = ["\x08\x01\x12", "\x08\x02\x1a"];
-/** A name from a framework, in a status message. Characters. */
+/** The characters of a framework-supplied name that a status message includes. */
 const NAME_SHOWN_MAX = 200;
-const WRONG_KEY = "the leading master has another --store-key, or none";
+const WRONG_KEY = "the leader has a different --store-key, or none";
 const TOO_LARGE = `The secrets of one launch are limited to ${LAUNCH_SECRETS_BYTES_MAX} bytes (LAUNCH_SECRETS_BYTES_MAX)`;
 
 /** False for nearly all tasks without secrets, which then go to the agent without being decoded. */
@@ -45,7 +46,7 @@ export function withResolvedSecrets(launch: Launch, source: SecretSource): Launc
 
 class Resolver {
   hasSecrets = false;
-  /** The first one. */
+  /** The first error. */
   error: string | null = null;
   readonly #source: SecretSource;
   #bytes = 0;
@@ -103,7 +104,10 @@ function readReference(reference: SecretReference, source: SecretSource): Result
   return text === null ? err(`Secret '${name}' cannot be decrypted: ${WRONG_KEY}`) : ok(Buffer.from(text));
 }
 
-/** Agents that do not know `secretError` refuse a task with a reference, and so never run one with ciphertext. */
+/**
+ * Replaces a secret with a reference. Agents that do not know `secretError` reject a task with a reference, so they
+ * never run one with ciphertext.
+ */
 function withheld(secret: Secret): Secret {
   const name = secret.reference === undefined ? "(passed by value)" : referenceText(secret.reference);
   return { type: "REFERENCE", reference: { name } };

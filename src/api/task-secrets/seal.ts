@@ -42,7 +42,7 @@ function sealOperation(operation: OfferOperation, sealing: Sealing): OfferOperat
   return { ...operation, launch_group: { executor, task_group: { tasks } } };
 }
 
-/** The fields of a TaskInfo that can hold a Secret, beside its executor. Most tasks have few of them. */
+/** The fields of a TaskInfo, other than its executor, that can hold a Secret. Most tasks have few of them. */
 const SECRET_FIELDS = ["command", "container", "health_check", "check"] as const;
 
 function sealTask(task: TaskInfo, sealing: Sealing): TaskInfo {
@@ -78,7 +78,10 @@ function base64Of(data: Uint8Array): string {
   return Buffer.from(data).toString("base64");
 }
 
-/** Always a new message with its type: the task is then encoded again, in the form that `mayHoldSecrets` looks for. */
+/**
+ * Always returns a new message with its type set. That forces the task to be encoded again, in the form that
+ * `mayHoldSecrets` looks for.
+ */
 function sealSecret(secret: Secret, { framework, box, mayEncrypt }: Sealing): Secret {
   if (secret.value === undefined) return { ...secret, type: "REFERENCE" };
   const { data } = secret.value;
@@ -86,7 +89,7 @@ function sealSecret(secret: Secret, { framework, box, mayEncrypt }: Sealing): Se
   return { type: "VALUE", value: { data: logged } };
 }
 
-/** The same list if no item changes. */
+/** Like `map`, but returns the same array if no item changes. */
 function mapped<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
   const replaced = items.map(replace);
   return replaced.every((item, at) => item === items[at]) ? items : replaced;

@@ -22,7 +22,7 @@ export function openValue(
   return opened === null ? null : Buffer.from(opened, "base64");
 }
 
-/** Store names are never empty, so this is not the place of any store entry. */
+/** Store names are never empty, so this cannot collide with the location of a store entry. */
 function placeOf(frameworkId: FrameworkId): string {
   return `/${frameworkId}`;
 }

@@ -1,6 +1,6 @@
-// GET /tepui/v1/history/live: server-sent events that say what has changed, for pages that show what is now. They carry no
-// data: a page asks anew for what it shows. A sign of life comes in between, so that a page knows how old it is. All open pages are
-// told the same at the same time, in one piece of memory.
+// GET /tepui/v1/history/live: server-sent events that tell the web UI what has changed. They carry no data, so the UI
+// refetches what it shows. Heartbeats let it detect a stale connection. All clients get the same events from one shared
+// buffer.
 import type { ServerResponse } from "node:http";
 import type { Timer } from "../../kernel/ports.ts";
 import type { ApiBasics } from "../basics.ts";
@@ -9,11 +9,13 @@ import { chunksOf, EventStream } from "../http/event-stream.ts";
 import { type Reply, text } from "../http/reply.ts";
 import type { PastReader } from "../types.ts";
 
-/** Pages that are open at one master; a further one is told to come again. */
+/** The number of clients per master. A further client gets a 503. */
 const PAGES_MAX = 1_000;
-/** Without a change. Milliseconds. */
+/** The heartbeat interval while nothing changes. */
 const BEAT_MS = 5_000;
-/** A page that reads less than this has gone to sleep; it begins anew when it wakes. Bytes. */
+/**
+ * A client that falls this far behind is probably a suspended tab. It is disconnected and reconnects when it resumes.
+ */
 const UNSENT_BYTES_MAX = 64 * 1024;
 const HEADERS = ["Content-Type", "text/event-stream", "Cache-Control", "no-store", "X-Accel-Buffering", "no"];
 
@@ -31,10 +33,10 @@ export class OpenPages {
     this.#backlog = backlog;
   }
 
-  /** Null: the answer goes on for as long as the page is there. */
+  /** Returns null if the stream has started. It stays open until the client disconnects. */
   add(response: ServerResponse): Reply | null {
     if (this.#pages.size >= PAGES_MAX)
-      return text(503, `${PAGES_MAX} pages are open at this master; ask another`);
+      return text(503, `This master already serves ${PAGES_MAX} web UI clients; use another master`);
     const page: EventStream = new EventStream({
       response,
       backlog: this.#backlog,
@@ -51,7 +53,7 @@ export class OpenPages {
   #begin(): void {
     this.#endFollowing = this.#history.follow(
       (news) => this.#tell(news),
-      // Pages come again, and ask anew for what has changed meanwhile.
+      // Clients reconnect and refetch what has changed in the meantime.
       () => {
         for (const page of [...this.#pages]) page.end();
       },

@@ -1,19 +1,19 @@
-// Answers about the cluster that many open pages are given. All of them hear of the same news and then ask the same: whoever says up
-// to which entry it has heard is given what another one was told, if that is not older. The bytes are the same too, and so are compressed once.
+// Caches history responses for the web UI. After a change, all open tabs send the same queries. A request that names a
+// log index gets a cached response that is at least that recent. The bytes are shared too, so they are compressed once.
 import { legacyJson, type Reply, text } from "../http/reply.ts";
 import type { PastQuestion, PastReader } from "../types.ts";
 
-/** In a request: the index of an entry. An answer that knows it will do. */
+/** A request header with a log index. Any response that includes that entry is acceptable. */
 export const AS_OF_HEADER = "tepui-as-of";
-/** The oldest goes when there are more. */
+/** The oldest response is evicted first. */
 const ANSWERS_KEPT_MAX = 50;
 const INDEX = /^\d{1,15}$/;
 
 interface Shared {
   readonly reply: Promise<Reply>;
-  /** It knows at least this entry. */
+  /** The response includes at least this log entry. */
   readonly asOf: number;
-  /** Those who have not gone without it; with the last one it is over. */
+  /** The clients that have not disconnected while waiting. The query is aborted when none is left. */
   askers: number;
   readonly over: AbortController;
 }
@@ -26,7 +26,10 @@ export class SharedAnswers {
     this.#history = history;
   }
 
-  /** @param asOf as its asker has written it; left out, the answer is as new as can be @param gone the asker is */
+  /**
+   * @param asOf the value of the request header; without it, the cache is bypassed
+   * @param disconnected aborted when the client disconnects
+   */
   async to(question: PastQuestion, asOf: string | undefined, gone?: AbortSignal): Promise<Reply> {
     if (asOf === undefined || !INDEX.test(asOf)) return await this.#ask(question, gone);
     const key = JSON.stringify(question);
@@ -39,7 +42,7 @@ export class SharedAnswers {
       if (shared.askers === 0) shared.over.abort();
     });
     const reply = await shared.reply;
-    // What is wrong now may be right in a moment.
+    // Errors are not cached, because a retry may succeed.
     if (reply.status !== 200 && this.#answers.get(key) === shared) this.#answers.delete(key);
     return reply;
   }
