@@ -42,7 +42,8 @@ export function readRateLimits(json: unknown): Result<RateLimits, string> {
 
 function rateOf(qps: unknown, capacity: unknown): Result<Rate | null, string> {
   if (qps === undefined) return capacity === undefined ? ok(null) : err('"capacity" requires "qps"');
-  if (typeof qps !== "number" || !(qps > 0) || !Number.isFinite(qps)) return err('"qps" must be a number above 0');
+  if (typeof qps !== "number" || !(qps > 0) || !Number.isFinite(qps))
+    return err('"qps" must be a number above 0');
   const calls = capacity === undefined ? CAPACITY : Number(capacity);
   if (!Number.isSafeInteger(calls) || calls < 0) return err('"capacity" must be a whole number');
   return ok({ qps, capacity: calls });

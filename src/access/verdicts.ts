@@ -136,7 +136,8 @@ function verdictOnAction(
     const isAllowed = roleAllows(caller.role, caller, action, subject);
     return { isAllowed, reason: `the role ${caller.role} ${isAllowed ? "has" : "does not have"} ${action}` };
   }
-  if (acls === null) return { isAllowed: true, reason: "no ACLs are configured and the principal has no role" };
+  if (acls === null)
+    return { isAllowed: true, reason: "no ACLs are configured and the principal has no role" };
   const { permissive: isAllowed } = acls;
   return { isAllowed, reason: `no ACL matches, and "permissive" is ${isAllowed}` };
 }

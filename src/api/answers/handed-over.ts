@@ -11,7 +11,7 @@ const TEXT_BYTES_MAX = 4_096;
 export interface HandedOver {
   /** All inline pieces, concatenated. */
   readonly texts: Uint8Array<ArrayBuffer>;
-  /** The parts in order: a number of bytes from `inline`, or the name of a page. */
+  /** The parts in order: a number of inline bytes, or the name of a page. */
   readonly parts: readonly (number | string)[];
   /** The pages that the previous response did not contain, by name. */
   readonly pages: ReadonlyMap<string, Uint8Array<ArrayBuffer>>;

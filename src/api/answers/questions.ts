@@ -8,7 +8,7 @@ export type ListQuestion =
   /** A message within a MasterResponse. */
   | { readonly kind: "message"; readonly name: ListName; readonly format: Format }
   | { readonly kind: "state" | "summary" }
-  /** `id` selects one item; null selects all. */
+  /** One item, selected by its id, or all items if the id is null. */
   | { readonly kind: "slaves" | "frameworks"; readonly wanted: string | null }
   | { readonly kind: "tasks"; readonly asked: AskedTasks }
   /** A complete MasterResponse, or the body of `/roles`. */

@@ -76,9 +76,7 @@ export function resizeOf(wire: WireResize, role: string | null): Conversion {
   const named = addition === undefined ? [volume] : [volume, addition];
   const strange = [...allocationRoles(named)].find((each) => each !== role);
   const sides =
-    strange === undefined
-      ? sidesOf(wire)
-      : err(`The resources are allocated to another role, '${strange}'`);
+    strange === undefined ? sidesOf(wire) : err(`The resources are allocated to another role, '${strange}'`);
   return {
     kind: "convert",
     type,

@@ -43,14 +43,10 @@ function agentFamilies({ counts, state }: Gathered): readonly Family[] {
       by("state", kinds),
     ),
     gauge("tepui_agents_draining", "Agents that are being drained.", state.draining.size),
-    counter(
-      "tepui_agents_registered_total",
-      "Agent registrations (new) and reregistrations (again).",
-      [
-        [{ kind: "new" }, registered],
-        [{ kind: "again" }, reregistered],
-      ],
-    ),
+    counter("tepui_agents_registered_total", "Agent registrations (new) and reregistrations (again).", [
+      [{ kind: "new" }, registered],
+      [{ kind: "again" }, reregistered],
+    ]),
     counter("tepui_agents_lost_total", "Agents that became unreachable.", lost.completed),
     counter("tepui_agents_removed_total", "Agents removed permanently, by cause.", by("cause", removed)),
   ];
@@ -65,7 +61,11 @@ function taskFamilies({ counts: { tasks }, nowMs }: Gathered): readonly Family[]
       [{ state: "unreachable" }, unreachable],
     ]),
     counter("tepui_tasks_launched_total", "Tasks that frameworks launched.", launched),
-    counter("tepui_tasks_ended_total", "Tasks that reached a terminal state, by state.", statesOf(ended, END_STATES)),
+    counter(
+      "tepui_tasks_ended_total",
+      "Tasks that reached a terminal state, by state.",
+      statesOf(ended, END_STATES),
+    ),
     gauge(
       "tepui_task_start_wait_seconds",
       "Age of the oldest task that is not running yet; 0 if there is none.",

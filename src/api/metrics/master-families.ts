@@ -46,7 +46,11 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
     ),
     gauge("tepui_raft_term", "Current Raft term.", status.term),
     gauge("tepui_raft_last_index", "Index of the last log entry on this master.", last),
-    gauge("tepui_raft_commit_index", "Highest log index that this master knows to be committed.", status.commitIndex),
+    gauge(
+      "tepui_raft_commit_index",
+      "Highest log index that this master knows to be committed.",
+      status.commitIndex,
+    ),
     gauge(
       "tepui_raft_follower_behind_entries",
       "Log entries that a follower is missing; reported by the leader.",

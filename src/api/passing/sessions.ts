@@ -51,7 +51,8 @@ export class Sessions {
     { authorization }: OutgoingHttpHeaders,
     response: ServerResponse,
   ): Promise<Reply | null> {
-    if (this.#waiting.size >= SESSIONS_WAITING_MAX) return text(503, "Too many sessions are waiting to be joined");
+    if (this.#waiting.size >= SESSIONS_WAITING_MAX)
+      return text(503, "Too many sessions are waiting to be joined");
     this.#ws ??= await loadWs();
     const shown = authorization === undefined ? {} : { authorization };
     const headers = {

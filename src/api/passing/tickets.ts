@@ -63,7 +63,8 @@ async function ticketFor({ leader, agent, authorization }: TicketWanted): Promis
   const said = Buffer.concat(await answer.toArray()).toString("utf8");
   // A cluster with an older master does not issue tickets.
   if (answer.statusCode === 404) return ok(authorization);
-  if (answer.statusCode !== 200) return err(text(503, said || "The leader did not issue a ticket for the agent"));
+  if (answer.statusCode !== 200)
+    return err(text(503, said || "The leader did not issue a ticket for the agent"));
   return ok(headerWith(said));
 }
 

@@ -89,7 +89,8 @@ export async function login(context: ApiContext, { caller, target }: PathRequest
 }
 
 export async function logout(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
-  if (caller?.tokenId === undefined) return badRequest("The request has no token from this cluster to revoke");
+  if (caller?.tokenId === undefined)
+    return badRequest("The request has no token from this cluster to revoke");
   const outcome = await context.master.submit({ kind: "revoke-token", tokenId: caller.tokenId });
   return await replyToOutcome(context, outcome, empty(200), target);
 }
@@ -108,10 +109,9 @@ export function tokens(context: ApiContext, { target }: PathRequest): Promise<Re
 export async function createToken(context: ApiContext, { body, target }: PathRequest): Promise<Reply> {
   const { principal, role = null, seconds = null } = fieldsIn(body);
   if (!isText(principal) || !/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
-    return badRequest(
-      `"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`,
-    );
-  if (role !== null && !isCallerRole(role)) return badRequest(`"role" must be one of ${CALLER_ROLES.join(", ")}`);
+    return badRequest(`"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`);
+  if (role !== null && !isCallerRole(role))
+    return badRequest(`"role" must be one of ${CALLER_ROLES.join(", ")}`);
   if (seconds !== null && !isLife(seconds))
     return badRequest(`"seconds" must be a whole number from 1 to ${TOKEN_SECONDS_MAX}`);
   return await create(

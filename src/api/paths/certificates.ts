@@ -99,7 +99,8 @@ function factsIn(pem: string): CertificateFacts | null {
 function wantedBy({ body, caller }: PathRequest) {
   if (caller === null) return text(401, "The request is not authenticated: join with an invitation");
   const { request, name, hosts } = fieldsIn(body);
-  if (!isText(request)) return badRequest('"request" must be a certificate signing request (PKCS #10) in PEM');
+  if (!isText(request))
+    return badRequest('"request" must be a certificate signing request (PKCS #10) in PEM');
   if (!isText(name) || !NAME.test(name) || name.length > ID_CHARACTERS_MAX)
     return badRequest(`"name" must consist of at most ${ID_CHARACTERS_MAX} letters, digits, dots and dashes`);
   if (

@@ -52,7 +52,9 @@ export function changeIn(body: string): Result<Wanted, Fault> {
   if (unknown !== undefined) return malformed(`Unknown field "${unknown}"; expecting ${FIELDS.join(", ")}`);
   const { expect = {}, put = {}, delete: deleted = [], id, frameworkId } = fields;
   if (!isObject(expect) || !Object.values(expect).every(isVersion))
-    return malformed('"expect" must map each key to a version: a whole number, or 0 for a key that must not exist');
+    return malformed(
+      '"expect" must map each key to a version: a whole number, or 0 for a key that must not exist',
+    );
   if (!isObject(put)) return malformed('"put" must be an object with a value for each key');
   if (!Array.isArray(deleted) || !deleted.every(isText)) return malformed('"delete" must be a list of keys');
   if (id !== undefined && !isId(id))
@@ -114,7 +116,8 @@ function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly Store
 function faultOfKeys({ expect, put, deleted }: Wanted): Fault | null {
   const gone = new Set(deleted);
   const both = put.find(({ key }) => gone.has(key));
-  if (both !== undefined) return { kind: "malformed", message: `"${both.key}" is in both "put" and "delete"` };
+  if (both !== undefined)
+    return { kind: "malformed", message: `"${both.key}" is in both "put" and "delete"` };
   const keys = new Set([...expect.map(([key]) => key), ...put.map(({ key }) => key), ...deleted]);
   for (const key of keys) {
     if (!isShort(key, STORE_KEY_CHARACTERS_MAX))

@@ -125,7 +125,7 @@ test("a token does what its role allows until it is revoked, and the log says wh
   expect(await run("weights set dev=2")).toMatchObject({ code: 0 });
   expect((await run("state")).stdout).toContain("kim set the weight of dev");
   await run(`tokens revoke ${token}`);
-  expect((await run("weights list", vera)).stderr).toContain("hold no more");
+  expect((await run("weights list", vera)).stderr).toContain("expired or revoked");
   await eventually("the log to be written", async () => {
     const { stdout } = await tepui(["log", "cat", `${cluster.dataDirectory}/${cluster.masters[0]?.name}`]);
     expect(stdout).not.toContain(token.split("_")[2]);

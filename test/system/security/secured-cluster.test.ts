@@ -90,7 +90,7 @@ test("an ingress without a credential exits with the reason", async () => {
   const { TEPUI_TOKEN: _token, ...anonymous } = operator;
   expect(await cluster.workstation.shell("timeout 30 tepui ingress", { env: anonymous })).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("only to those it knows"),
+    stderr: expect.stringContaining("requires authentication"),
   });
 });
 

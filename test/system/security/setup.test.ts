@@ -76,7 +76,7 @@ test("the cluster runs what its admin asks for, and answers nobody else", async 
   const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...stranger } = admin;
   expect(await tepui(["state"], { env: stranger })).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("only to those it knows"),
+    stderr: expect.stringContaining("requires authentication"),
   });
 });
 
@@ -90,7 +90,7 @@ test("its services are those of its admin, too, and nobody else's", async () => 
     .at(-1);
   expect(await tepui(["service", "ls", "--services", `127.0.0.1:${port}`], { env: stranger })).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("only to those it knows"),
+    stderr: expect.stringContaining("requires authentication"),
   });
 });
 

@@ -79,7 +79,7 @@ test("the first questions about the past, which a page asks together, are all an
 test("a viewer sees the task, and is told why the rest is not for her", async () => {
   const page = await taskPageAs("eve", "eves-secret");
   await page.getByRole("link", { name: "Shell" }).click();
-  await page.getByText("'eve' may not do launch_nested_container_sessions").waitFor();
+  await page.getByText("'eve' is not authorized for launch_nested_container_sessions").waitFor();
   await page.getByRole("button", { name: "Stop" }).click();
   await page.getByText("Permission denied").waitFor();
   await page.getByRole("button", { name: "Close" }).click();

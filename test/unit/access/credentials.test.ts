@@ -5,7 +5,7 @@ import { callerBySecret, credentialsOfJson, credentialsOfLines } from "../../../
 const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
 const lines = (...texts: readonly string[]) => texts.map((text, i) => ({ text, number: i + 1 }));
 
-test("both forms of the file know the same callers", () => {
+test("parses the line format and the JSON format to the same principals", () => {
   const json = [
     { principal: "web", secret: "s3cret" },
     { principal: "kim", secret: "pa ss", role: "viewer" },
@@ -25,13 +25,13 @@ test("both forms of the file know the same callers", () => {
 
 test.each([
   [credentialsOfLines(lines("web s3cret", "lonely"), digest), "line 2"],
-  [credentialsOfLines(lines("web s3cret boss"), digest), "roles are admin"],
-  [credentialsOfLines(lines("web s3cret", "web other"), digest), "there twice"],
-  [credentialsOfLines(lines("a:b s3cret"), digest), "no colon"],
-  [credentialsOfJson({}, digest), "no list"],
+  [credentialsOfLines(lines("web s3cret boss"), digest), "the role must be one of admin"],
+  [credentialsOfLines(lines("web s3cret", "web other"), digest), "listed twice"],
+  [credentialsOfLines(lines("a:b s3cret"), digest), "not allow a colon"],
+  [credentialsOfJson({}, digest), '"credentials" is missing'],
   [credentialsOfJson([{ principal: "web", secret: 7 }], digest), "credential 1"],
   [credentialsOfJson([{ principal: "web", secret: "" }], digest), "its secret is empty"],
-])("what is wrong with a file is said without its secrets", (read, words) => {
+])("reports an invalid file without revealing its secrets", (read, words) => {
   const error = read.ok ? "" : read.error;
   expect(error).toContain(words);
   expect(error).not.toMatch(/s3cret|other/);

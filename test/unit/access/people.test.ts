@@ -1,4 +1,4 @@
-// What a provider's token says of somebody, and what that person may do by it.
+// Maps the claims of an OpenID Connect token to a principal and a role.
 import { expect, test } from "vitest";
 import { callerOfPerson, readRoleRule } from "../../../src/access/people.ts";
 import { present } from "../../../src/kernel/assert.ts";
@@ -15,7 +15,7 @@ test.each([
   [{ realm_access: { roles: ["watchers"] } }, "agent"],
   [{ groups: ["admin"] }, "viewer"],
   [{}, "viewer"],
-])("%j is %s", (claims, role) => {
+])("maps %j to %s", (claims, role) => {
   const people = rules(
     "email",
     "groups:admins=admin",
@@ -29,7 +29,7 @@ test.each([
   });
 });
 
-test("nobody is known by a claim that is missing, odd or not confirmed", () => {
+test("rejects a missing or malformed name claim and an unverified email address", () => {
   const people = rules("email", "*=admin");
   for (const claims of [{}, { email: 7 }, { email: "a b" }, { email: "agent:a1" }, { email: "" }])
     expect(callerOfPerson(claims, people), JSON.stringify(claims)).toBeNull();
@@ -37,7 +37,7 @@ test("nobody is known by a claim that is missing, odd or not confirmed", () => {
   expect(callerOfPerson({ email: "kim@example.org" }, people)?.role).toBe("admin");
 });
 
-test("what is no rule is refused", () => {
+test("rejects an invalid role rule", () => {
   for (const text of ["admins=admin", "groups:admins", "groups:admins=root", ":x=admin", "=admin", ""])
     expect(readRoleRule(text), text).toBeNull();
 });

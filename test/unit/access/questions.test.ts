@@ -10,10 +10,10 @@ test.each([
   ["run_tasks root", { permission: "run_tasks", named: "user", name: "root" }],
   ["dance", null],
   ["kill time", null],
-])("%s", (words, question) => {
+])("parses %s", (words, question) => {
   expect(questionIn(words.split(" "))).toEqual(question);
 });
 
-test("what is shown as an example is understood", () => {
+test("parses every example query", () => {
   expect(EXAMPLES.map((words) => questionIn(words.split(" "))).includes(null)).toBe(false);
 });

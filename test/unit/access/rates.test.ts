@@ -7,7 +7,7 @@ function limitsOf(json: unknown) {
   return read.value;
 }
 
-test("calls above the rate wait for their turn, and those above the capacity are refused", () => {
+test("delays calls above the rate and rejects those above the capacity", () => {
   const limits = limitsOf({ limits: [{ principal: "ci", qps: 10, capacity: 2 }, { principal: "ops" }] });
   const pacer = new Pacer(() => limits);
   expect([0, 0, 0, 0].map((nowMs) => pacer.delayMs("ci", nowMs))).toEqual([0, 100, 200, null]);
@@ -16,7 +16,7 @@ test("calls above the rate wait for their turn, and those above the capacity are
   expect([0, 0, 0].map((nowMs) => pacer.delayMs("ops", nowMs))).toEqual([0, 0, 0]);
 });
 
-test("all who are not named share the default, and have no limit without one", () => {
+test("unlisted principals share the default limit, and are unlimited without one", () => {
   const limits = limitsOf({ limits: [], aggregate_default_qps: 1 });
   const pacer = new Pacer(() => limits);
   expect([pacer.delayMs("a", 0), pacer.delayMs("b", 0), pacer.delayMs(null, 0)]).toEqual([0, 1_000, 2_000]);
@@ -30,10 +30,10 @@ test.each([
   [{ limits: [{ qps: 1 }] }, "principal"],
   [{ limits: [{ principal: "a", qps: 0 }] }, "'a': \"qps\""],
   [{ limits: [{ principal: "a", qps: "3" }] }, "qps"],
-  [{ limits: [{ principal: "a", capacity: 3 }] }, "goes with"],
+  [{ limits: [{ principal: "a", capacity: 3 }] }, "requires"],
   [{ limits: [{ principal: "a" }, { principal: "a" }] }, "twice"],
   [{ aggregate_default_qps: 1, aggregate_default_capacity: 0.5 }, "whole number"],
-])("what is wrong with %j is said", (json, words) => {
+])("reports the error in %j", (json, words) => {
   const read = readRateLimits(json);
   expect(read.ok ? "" : read.error.replace("a JSON object", "an object")).toContain(words);
 });

@@ -24,7 +24,7 @@ const FOO = { values: ["foo"] };
 const ANY = { type: "ANY" };
 const NONE = { type: "NONE" };
 
-test("the first rule that is about it decides, whoever comes after", () => {
+test("the first matching rule decides", () => {
   const rules = acls({
     teardown_frameworks: [
       { principals: NONE, framework_principals: { values: ["bank"] } },
@@ -40,7 +40,7 @@ test("the first rule that is about it decides, whoever comes after", () => {
   );
 });
 
-test("about all services it says what holds for each, by its path", () => {
+test("a request for all services returns the rules by path", () => {
   const rules = acls({
     change_services: [
       { principals: FOO, services: { values: ["/shop/%"] } },
@@ -56,7 +56,7 @@ test("about all services it says what holds for each, by its path", () => {
   expect(isAllowed(rules, "foo", "change_services", { path: "/bank" })).toBe(false);
 });
 
-test("NONE among the objects forbids all but what an earlier rule allows", () => {
+test("objects of type NONE deny everything that no earlier rule allows", () => {
   const rules = acls({
     run_tasks: [
       { principals: FOO, users: { values: ["guest"] } },
@@ -68,7 +68,7 @@ test("NONE among the objects forbids all but what an earlier rule allows", () =>
   expect(isAllowed(rules, "bar", "run_tasks", { user: "root" })).toBe(true);
 });
 
-test("what no rule is about follows `permissive`, and is allowed without a word on it", () => {
+test("a request that matches no rule follows `permissive`, which defaults to true", () => {
   const rules = { register_frameworks: [{ principals: FOO, roles: { values: ["eng"] } }] };
   expect(isAllowed(acls(rules), "bar", "register_frameworks", { role: "eng" })).toBe(true);
   expect(
@@ -79,7 +79,7 @@ test("what no rule is about follows `permissive`, and is allowed without a word 
   ).toBe(true);
 });
 
-test("a percent sign stands for the roles below, not for the role itself", () => {
+test("a percent sign matches descendant roles but not the role itself", () => {
   const rules = acls({
     permissive: false,
     update_quotas: [{ principals: FOO, roles: { values: ["eng/%"] } }],
@@ -88,7 +88,7 @@ test("a percent sign stands for the roles below, not for the role itself", () =>
   expect(["eng", "eng/ads", "eng/ads/night", "engine"].map(may)).toEqual([false, true, true, false]);
 });
 
-test("whoever is not known is covered by rules for ANY only", () => {
+test("an anonymous client matches only rules for ANY", () => {
   const rules = acls({
     permissive: false,
     view_roles: [{ principals: FOO, roles: ANY }],
@@ -98,7 +98,7 @@ test("whoever is not known is covered by rules for ANY only", () => {
   expect(isAllowed(rules, null, "view_tasks", { user: "root" })).toBe(true);
 });
 
-test("launching a container in another one needs both of Mesos' rules", () => {
+test("launching a nested container requires both of Mesos' ACLs", () => {
   const rules = acls({
     launch_nested_containers_under_parent_with_user: [{ principals: ANY, users: NONE }],
   });
@@ -106,7 +106,7 @@ test("launching a container in another one needs both of Mesos' rules", () => {
   expect(isAllowed(rules, "foo", "launch_nested_container_sessions", { user: "root" })).toBe(true);
 });
 
-test("roles stand in where no ACL says anything", () => {
+test("the principal's role decides when no ACL matches", () => {
   const caller = (role: Caller["role"]): Caller => ({ name: "kim", ...(role === undefined ? {} : { role }) });
   const may = (role: Caller["role"], what: Permission, subject: Subject = {}): boolean =>
     isAllowed(null, caller(role), what, subject);
@@ -121,7 +121,7 @@ test("roles stand in where no ACL says anything", () => {
   expect(isAllowed(rules, caller("viewer"), "drain_agents")).toBe(true);
 });
 
-test("an executor may do everything in its own container, and nothing elsewhere", () => {
+test("an executor has full access to its own container and no other", () => {
   const executor = { frameworkId: "f", executorId: "e", containerId: "c1" };
   const may = (id?: string): boolean =>
     isAllowed(null, { name: "e", executor }, "kill_nested_containers", id === undefined ? {} : { id });
@@ -129,21 +129,24 @@ test("an executor may do everything in its own container, and nothing elsewhere"
 });
 
 test.each([
-  [[], "ACLs are a JSON object"],
-  [{ permissive: "no" }, '"permissive" is true or false'],
-  [{ run_task: [] }, '"run_task" is no kind of action'],
-  [{ run_tasks: {} }, '"run_tasks" is no list of rules'],
+  [[], "ACLs must be a JSON object"],
+  [{ permissive: "no" }, '"permissive" must be true or false'],
+  [{ run_task: [] }, 'unknown action "run_task"'],
+  [{ run_tasks: {} }, '"run_tasks" must be a list of rules'],
   [{ run_tasks: [{ principals: ANY }] }, 'rule 1 of "run_tasks": "users" is missing'],
-  [{ run_tasks: [{ principals: ANY, users: ANY, roles: ANY }] }, '"roles" does not belong there'],
+  [{ run_tasks: [{ principals: ANY, users: ANY, roles: ANY }] }, 'unknown field "roles"'],
   [{ run_tasks: [{ principals: { type: "admin" }, users: ANY }] }, 'has the type "admin"'],
-  [{ run_tasks: [{ principals: { values: [] }, users: ANY }] }, '"principals" names nothing'],
-  [{ run_tasks: [{ principals: 7, users: ANY }] }, '"principals" names nothing'],
-])("an ACL that is none is refused by name: %j", (json, words) => {
+  [
+    { run_tasks: [{ principals: { values: [] }, users: ANY }] },
+    '"principals": "values" must be a non-empty list',
+  ],
+  [{ run_tasks: [{ principals: 7, users: ANY }] }, '"principals": "values" must be a non-empty list'],
+])("rejects an invalid ACL and names the error: %j", (json, words) => {
   const read = readAcls(json);
   expect(read.ok ? "" : read.error).toContain(words);
 });
 
-test("bare words and lists say the same as entities", () => {
+test("bare strings and lists are equivalent to entities", () => {
   const rules = acls({ run_tasks: [{ principals: ["foo"], users: "any" }] });
   expect(rules.rules.get("run_tasks")).toEqual([
     { principals: { type: "SOME", values: ["foo"] }, objects: { type: "ANY" } },

@@ -1,4 +1,4 @@
-// What is left of an answer for one who may not see everything.
+// Filters responses for a client that may not view everything.
 import { expect, test } from "vitest";
 import type { Permission } from "../../../src/access/actions.ts";
 import { visibleTo } from "../../../src/access/visible.ts";
@@ -8,11 +8,11 @@ function seenWith(...permissions: readonly Permission[]) {
   return (answer: unknown, name = "") => visibleTo(viewer, answer, name);
 }
 
-test("containers that belong to no framework need a permission of their own, too", () => {
+test("standalone containers require an additional permission", () => {
   const own = { container_id: { value: "alone" } };
   const tasks = { container_id: { value: "task" }, framework_id: { value: "f" } };
   expect(seenWith("view_containers")({ containers: [own, tasks] })).toEqual({ containers: [tasks] });
-  // It may be one within a task's container, which names no framework either.
+  // It could be nested in a task's container, which has no framework id either.
   expect(seenWith("view_standalone_containers")({ containers: [own] })).toEqual({ containers: [] });
   expect(seenWith("view_containers", "view_standalone_containers")([own], "containers")).toEqual([own]);
   const older = [

@@ -1,4 +1,4 @@
-// A master that knows its callers: whose a framework is, what each may see and run, and tokens.
+// A secured master: framework ownership, authorization of views and tasks, and tokens.
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { readAcls } from "../../../src/access/acls.ts";
@@ -19,7 +19,7 @@ const PEOPLE = [
 ];
 const INFO = { user: "root", name: "plain", failover_timeout: 100 };
 
-/** Frameworks need not say who they are: those of before did not. */
+/** Frameworks need not authenticate, like those that predate authentication. */
 async function startKnowing(acls: object = {}, readwrite = true, readonly = true): Promise<Fixture> {
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
   const credentials = credentialsOfJson(PEOPLE, digest);
@@ -50,7 +50,7 @@ async function idOf(stream: RecordStream): Promise<Json> {
   return (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id;
 }
 
-test("a framework that was nobody's is its caller's from then on, and nobody else's", async () => {
+test("a framework without a principal gets the authenticated one, and other principals cannot take it over", async () => {
   const { port, master } = await startKnowing();
   const before = await subscribe(port, INFO);
   const id = await idOf(before);
@@ -68,7 +68,7 @@ test("a framework that was nobody's is its caller's from then on, and nobody els
   expect(named.answer.status).toBe(400);
 });
 
-test("each sees its own frameworks, in lists, in the older JSON and in the stream of events", async () => {
+test("each principal sees only its own frameworks in lists, legacy JSON and the event stream", async () => {
   const { port } = await startKnowing();
   const own = await subscribe(port, { ...INFO, name: "own" }, {}, as("web"));
   await idOf(own);
@@ -95,7 +95,7 @@ test("each sees its own frameworks, in lists, in the older JSON and in the strea
   events.close();
 });
 
-test("a task that its framework may not run fails alone, with the rule", async () => {
+test("an unauthorized task fails individually, and the status names the rule", async () => {
   const { port } = await startKnowing({ run_tasks: [{ principals: "NONE", users: ["root"] }] });
   const agent = new FakeAgent(port);
   agent.register();
@@ -123,7 +123,7 @@ test("a task that its framework may not run fails alone, with the rule", async (
   agent.close();
 });
 
-test("a login's token stands for the secret until it is withdrawn, and shows up nowhere", async () => {
+test("a login token replaces the secret until it is revoked, and is never exposed", async () => {
   const { port } = await startKnowing();
   const made = await ask(port, { method: "POST", path: "/tepui/v1/login", headers: as("kim"), body: "{}" });
   const { token } = JSON.parse(made.text);
@@ -138,7 +138,7 @@ test("a login's token stands for the secret until it is withdrawn, and shows up 
   expect((await who()).status).toBe(401);
 });
 
-test("a ticket says to one agent who calls, and masters do nothing for it", async () => {
+test("a ticket identifies its holder to one agent, and masters reject it", async () => {
   const { port } = await startKnowing();
   const agent = new FakeAgent(port);
   agent.register();
@@ -154,7 +154,7 @@ test("a ticket says to one agent who calls, and masters do nothing for it", asyn
   const again = { method: "POST", path: "/tepui/v1/tickets", headers: ticket, body };
   for (const request of [{ path: "/state", headers: ticket }, again])
     expect((await ask(port, request)).status).toBe(401);
-  // Masters that ask nobody may not know whom an agent knows: it is shown the secret itself then.
+  // An unauthenticated master may not know a principal that the agent knows. The agent then gets the secret itself.
   const open = await startKnowing({}, false, false);
   expect((await ask(open.port, { ...again, headers: as("stranger") })).status).toBe(404);
   const elsewhere = JSON.stringify({ agent: "10.0.0.1:5051" });
@@ -164,7 +164,7 @@ test("a ticket says to one agent who calls, and masters do nothing for it", asyn
   agent.close();
 });
 
-test("a certificate that nobody has come with is revoked by its file, and its holder may nothing", async () => {
+test("an unused certificate can be revoked by its file, after which its holder has no access", async () => {
   const { port } = await startKnowing();
   const authority = await createAuthority("trial", Date.now());
   const { cert } = await issue(authority, { name: "ada", role: "admin", hosts: [] }, Date.now());
@@ -191,7 +191,7 @@ test("a certificate that nobody has come with is revoked by its file, and its ho
   expect(asked.status).toBe(401);
 });
 
-test("what reads needs no less because it is posted", async () => {
+test("a read requires the same permissions when it is sent as a POST", async () => {
   const { port } = await startKnowing({}, false);
   expect((await ask(port, { method: "POST", path: "/state", body: "" })).status).toBe(401);
   expect(
@@ -199,7 +199,7 @@ test("what reads needs no less because it is posted", async () => {
   ).toBe(401);
 });
 
-test("who may not see what is planned for machines finds none in the lists", async () => {
+test("maintenance lists are empty for a principal that may not view them", async () => {
   const { port } = await startKnowing();
   const windows = [{ machine_ids: [{ hostname: "a1" }], unavailability: { start: { nanoseconds: 1e18 } } }];
   const plan = {
@@ -223,14 +223,14 @@ test("who may not see what is planned for machines finds none in the lists", asy
   }
 });
 
-test("settings that a caller may not see are not in the state either", async () => {
+test("the state omits the flags for a principal that may not view them", async () => {
   const { port } = await startKnowing({ view_flags: [{ principals: ["kim"], flags: "NONE" }] });
   const flagsFor = async (who: string) =>
     JSON.parse((await ask(port, { path: "/state", headers: as(who) })).text).flags;
   expect([await flagsFor("vera"), await flagsFor("kim")]).toEqual([expect.any(Object), undefined]);
 });
 
-test("what is reserved for a role is not shown of agents to those who may not see the role", async () => {
+test("agents' reservations are hidden from a principal that may not view the role", async () => {
   const { port } = await startKnowing({
     view_roles: [
       { principals: ["kim"], roles: ["eng"] },
@@ -267,12 +267,12 @@ test("why explains only the frameworks that the user may view", async () => {
   expect([(await why("kim")).status, (await why("web")).status]).toEqual([200, 404]);
 });
 
-test("why is refused to a user who may not view all roles", async () => {
+test("why rejects a user who may not view all roles", async () => {
   const { port } = await startKnowing({ view_roles: [{ principals: "NONE", roles: ["bank"] }] });
   expect((await ask(port, { path: "/tepui/v1/why?subject=x", headers: as("kim") })).status).toBe(403);
 });
 
-test("what a caller may not see is not described by the question whether it may", async () => {
+test("can-i does not describe an object that the principal may not view", async () => {
   const { port } = await startKnowing();
   await idOf(await subscribe(port, { ...INFO, name: "foreign", user: "bank" }, {}, as("kim")));
   const body = JSON.stringify({ words: ["teardown", "framework", "foreign"] });
@@ -283,7 +283,7 @@ test("what a caller may not see is not described by the question whether it may"
   expect((await asked("web")).subject).toEqual({});
 });
 
-test("a framework's server asks what somebody may do who has shown it a certificate", async () => {
+test("a framework's server can check the permissions of a client that presented a certificate", async () => {
   const { port } = await startKnowing();
   const asked = async (who: string, role: string) => {
     const body = JSON.stringify({ words: ["set", "weight", "dev"], as: { name: who, role } });
@@ -295,7 +295,7 @@ test("a framework's server asks what somebody may do who has shown it a certific
   expect(await asked("ada", "nonsense")).toBe(401);
 });
 
-test("a GET that changes something, or shows tokens, is none of the reads that may be left open", async () => {
+test("a GET that changes state or lists tokens requires authentication even if reads do not", async () => {
   const { port } = await startKnowing({}, true, false);
   const paths = ["/state", "/logging/toggle?level=1&duration=1secs", "/tepui/v1/tokens"];
   const statuses = await Promise.all(paths.map(async (path) => (await ask(port, { path })).status));

@@ -1,4 +1,4 @@
-// IPv6 addresses and names where Mesos has an IPv4 address: each message holds what its fields can hold.
+// IPv6 addresses and host names in the fields where Mesos has an IPv4 address.
 import { expect, it } from "vitest";
 import { masterInfo, masterPid } from "../../../src/api/advertised.ts";
 import { PROTOCOL_VERSION } from "../../../src/contract/agent-protocol.ts";
@@ -10,13 +10,13 @@ it.each([
   ["127.0.0.1", "master@127.0.0.1:5050", 16_777_343, { hostname: "127.0.0.1", ip: "127.0.0.1" }],
   ["::1", "master@[::1]:5050", 0, { hostname: "::1", ip: "::1" }],
   ["localhost", "master@localhost:5050", 0, { hostname: "localhost" }],
-])("a master at %s is %s", (host, pid, ip, address) => {
+])("advertises a master at %s as %s", (host, pid, ip, address) => {
   const own = { id: "m", host, port: 5_050, version: "0.1.0" };
   expect(masterPid(own)).toBe(pid);
   expect(masterInfo(own)).toMatchObject({ ip, pid, address: { ...address, port: 5_050 } });
 });
 
-it("an agent with an IPv6 address is shown with it, and its machine may be named by it", async () => {
+it("shows an agent's IPv6 address and accepts it as a machine id", async () => {
   const { port } = await startApi();
   const agent = new FakeAgent(port);
   const [tasks, executors] = [[], []];

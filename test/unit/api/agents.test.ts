@@ -1,4 +1,4 @@
-// Agents' connections over real HTTP upgrades: registration, pings, replacement, and frames that are none.
+// Agent connections over real HTTP upgrades: registration, pings, replacement and invalid frames.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -21,7 +21,7 @@ import { startApi } from "./support/fixture.ts";
 import { CLUSTER, OTHER } from "./support/local-master.ts";
 
 describe("an agent", () => {
-  it("registers, and what it says of itself is read once", async () => {
+  it("registers, and its AgentInfo is parsed once", async () => {
     const { master, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -43,7 +43,7 @@ describe("an agent", () => {
     await expect.poll(() => [...master.state().agents.values()][0]?.connection.kind).toBe("disconnected");
   });
 
-  it("that comes back has its older connection closed, whose end is not taken for its own", async () => {
+  it("that reconnects has its old connection closed without being marked disconnected", async () => {
     const { master, port } = await startApi();
     const first = new FakeAgent(port);
     first.register(undefined, AGENT_INFO, { instance: "one" });
@@ -56,7 +56,7 @@ describe("an agent", () => {
     second.close();
   });
 
-  it("that is there keeps its id, whoever else comes with it", async () => {
+  it("that is alive keeps its id when another agent claims it", async () => {
     const { port } = await startApi();
     const first = new FakeAgent(port);
     first.register(undefined, AGENT_INFO, { instance: "one" });
@@ -73,7 +73,7 @@ describe("an agent", () => {
     first.close();
   });
 
-  it("that does not answer any more makes way for the next process of it", async () => {
+  it("that stops responding is replaced by its next process", async () => {
     const { clock, port } = await startApi();
     const first = new FakeAgent(port);
     first.register();
@@ -90,7 +90,7 @@ describe("an agent", () => {
     next.close();
   });
 
-  it("that has given up a connection is not registered by what it said there, however late that arrives", async () => {
+  it("is not registered by a late frame on a connection that it has abandoned", async () => {
     const { master, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -108,7 +108,7 @@ describe("an agent", () => {
     agent.close();
   });
 
-  it("that answers pings stays, one that does not is disconnected after 25 seconds", async () => {
+  it("stays connected while it responds to pings, and is disconnected after 25 seconds otherwise", async () => {
     const { master, clock, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -127,12 +127,12 @@ describe("an agent", () => {
     expect(master.state().agents.get(agentId as never)?.connection.kind).toBe("disconnected");
   });
 
-  it("whose words were unread while the master was busy is not given up", async () => {
+  it("is not disconnected if its frames were unread while the master was busy", async () => {
     const { clock, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
     await agent.nextOf("registered");
-    // All of this passes before anything that the agent sends can be read.
+    // All of this time passes before the master can read anything from the agent.
     clock.advance(25_000);
     await agent.nextOf("ping");
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -142,7 +142,7 @@ describe("an agent", () => {
     agent.close();
   });
 
-  it("is sent to the leader by a master that does not lead", async () => {
+  it("is redirected to the leader by a follower", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     const agent = new FakeAgent(port);
@@ -152,16 +152,16 @@ describe("an agent", () => {
     expect(master.commands).toEqual([]);
   });
 
-  it("that says nothing is not waited for", async () => {
+  it("that sends no register frame times out", async () => {
     const { clock, port, traced } = await startApi();
     const agent = new FakeAgent(port);
     await new Promise((resolve) => setTimeout(resolve, 50));
     clock.advance(31_000);
     await agent.untilClosed();
-    expect(traced.at(-1)?.facts.reason).toBe("no register frame in time");
+    expect(traced.at(-1)?.facts.reason).toBe("timed out waiting for the register frame");
   });
 
-  it("that unregisters is let go without a disconnect", async () => {
+  it("that unregisters is removed without a disconnect command", async () => {
     const { master, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -172,7 +172,7 @@ describe("an agent", () => {
     expect(master.state().agents.size).toBe(0);
   });
 
-  it("whose resources make no sense is refused with a line that says why", async () => {
+  it("with invalid resources is rejected, and the reason is logged", async () => {
     const { master, port, traced } = await startApi();
     const agent = new FakeAgent(port);
     agent.register(undefined, {
@@ -192,7 +192,7 @@ describe("an agent's volumes", () => {
     message: { kind: "volumes", registeredAt: 5 as Millis, asOf: 7, volumes },
   } as const;
 
-  it("are told in the protocol's words, before what comes after them", async () => {
+  it("are sent in the protocol's format, ahead of later messages", async () => {
     const { api, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register(undefined, undefined, { takesVolumes: true });
@@ -202,7 +202,7 @@ describe("an agent's volumes", () => {
     expect(await agent.next()).toEqual({ kind: "volumes", registration: `${agentId} 5`, asOf: 7, volumes });
   });
 
-  it("are not told to one that would not understand", async () => {
+  it("are not sent to an agent that does not support them", async () => {
     const { api, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -215,7 +215,7 @@ describe("an agent's volumes", () => {
   });
 });
 
-describe("a frame of several statuses", () => {
+describe("a frame with several statuses", () => {
   const status = (taskId: string) => ({
     frameworkId: "f",
     latestState: "TASK_RUNNING" as const,
@@ -227,7 +227,7 @@ describe("a frame of several statuses", () => {
     return { ...report, status: { ...report.status, data: new Uint8Array(bytes) } };
   };
 
-  it("is one command", async () => {
+  it("becomes one command", async () => {
     const { master, port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -238,8 +238,11 @@ describe("a frame of several statuses", () => {
   });
 
   it.each([
-    ["with more than the master said", Array.from({ length: STATUSES_PER_FRAME_MAX + 1 }, () => status("t"))],
-    ["with one of nobody's framework", [status("t1"), { ...status("t2"), frameworkId: "" }]],
+    [
+      "with more statuses than the master allows",
+      Array.from({ length: STATUSES_PER_FRAME_MAX + 1 }, () => status("t")),
+    ],
+    ["with an empty framework id", [status("t1"), { ...status("t2"), frameworkId: "" }]],
     ["that is too large", [status("t1"), withData(STATUSES_FRAME_BYTES_MAX)]],
   ])("%s closes the connection", async (_, statuses) => {
     const { master, port } = await startApi();
@@ -252,7 +255,7 @@ describe("a frame of several statuses", () => {
   });
 });
 
-describe("a frame that is none closes the connection and reaches nobody", () => {
+describe("an invalid frame closes the connection and submits no command", () => {
   const task = { frameworkId: "f", taskId: "t", state: "TASK_NOPE" };
   const register = {
     kind: "register",
@@ -277,7 +280,7 @@ describe("a frame that is none closes the connection and reaches nobody", () => 
       ]),
     ],
     ["a register frame without tasks", pack({ ...register, tasks: undefined })],
-    ["a task in no known state", pack({ ...register, tasks: [task] })],
+    ["a task in an unknown state", pack({ ...register, tasks: [task] })],
     ...[
       { attributes: [{ name: "a", type: "RANGES", ranges: { range: 5 } }] },
       { attributes: [{ name: "a", type: "SET", set: { item: 5 } }] },
@@ -305,7 +308,7 @@ describe("a frame that is none closes the connection and reaches nobody", () => 
   });
 });
 
-it("the agents' path without an upgrade is refused; an upgrade to anything else is not heard", async () => {
+it("rejects the agent path without an upgrade, and ignores upgrades to other protocols", async () => {
   const { port } = await startApi();
   expect((await ask(port, { path: AGENT_CONNECTION_PATH })).status).toBe(426);
   for (const Upgrade of ["h2c", "websocket", AGENT_CONNECTION_UPGRADE]) {
@@ -316,7 +319,7 @@ it("the agents' path without an upgrade is refused; an upgrade to anything else 
   }
 });
 
-it("it is not heard either where Node takes every upgrade out of HTTP", async () => {
+it("ignores other upgrades on Node versions that detach every upgrade request", async () => {
   const server = createServer(async (request, response) => response.end(await text(request)));
   server.on("upgrade", (request, socket, head) => serveWithoutUpgrade(server, request, socket, head));
   await once(server.listen(0, "127.0.0.1"), "listening");

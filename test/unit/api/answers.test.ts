@@ -1,5 +1,5 @@
-// Answers about the whole cluster are built in slices, while it goes on, and out of parts of earlier answers: they say what
-// one that is built in one go says at the moment at which they begin.
+// Cluster-wide responses are built in time slices while the state changes, and reuse pages of earlier responses. They
+// must equal a response built in one step from the state at their start.
 
 import { describe, expect, it } from "vitest";
 import { equal, type Resources } from "../../../src/allocator/resources.ts";
@@ -39,13 +39,13 @@ interface Happening {
   readonly time: Parameters<typeof evolve>[2];
 }
 
-/** Every other one makes optimistic offers. */
+/** Every other history uses optimistic offers. */
 function historyOf(all: readonly Step[]): readonly Happening[] {
   const cluster = clusterAfter(all, all.length % 2 === 0 ? new Cluster() : new PatientCluster(1_000));
   return cluster.log.flatMap(({ time, events }) => events.map((event) => ({ event: legible(event), time })));
 }
 
-/** The histories' tasks and statuses are encoded as bytes of no meaning. */
+/** Replaces the placeholder bytes of the generated tasks and statuses with valid encodings. */
 function legible(event: Event): Event {
   if (event.kind === "TaskLaunched" && typeof event.wire === "string") {
     return { ...event, wire: infoOf(event.taskId, event.agentId) };
@@ -75,7 +75,7 @@ function inOneGo(answer: Answer, state: ClusterState): string {
   return whileGoingOn(answer, state, [], 1);
 }
 
-/** @param pace steps between two events */
+/** @param pace the number of build steps between two events */
 function whileGoingOn(
   answer: Answer,
   state: ClusterState,
@@ -95,7 +95,7 @@ function whileGoingOn(
   }
 }
 
-/** Shows where they begin to differ. */
+/** Reports the position of the first difference. */
 function expectSameText(given: string, expected: string): void {
   let at = 0;
   while (at < given.length && given[at] === expected[at]) at += 1;
@@ -114,8 +114,8 @@ function expectSame(given: Usage, expected: Usage | undefined): void {
   }
 }
 
-describe("an answer that is built while the cluster goes on", () => {
-  it("says what was when it began, in every form, whatever it takes over from answers before", () => {
+describe("a response built while the state changes", () => {
+  it("reflects the state at its start in every format, whatever it reuses from earlier responses", () => {
     const forms: readonly (() => Answer)[] = [
       () => {
         const lists = new OperatorLists("json");
@@ -167,7 +167,7 @@ describe("an answer that is built while the cluster goes on", () => {
     );
   });
 
-  it("is what encoding the whole message gives, and the same in both formats", () => {
+  it("equals the encoding of the whole message, and has the same content in both formats", () => {
     const type = messageTypes.MasterResponseGetState;
     fc.assert(
       fc.property(steps, (all) => {
@@ -185,7 +185,7 @@ describe("an answer that is built while the cluster goes on", () => {
   });
 });
 
-it("what agents and frameworks use is what their tasks, executors and offers hold together", () => {
+it("the usage of agents and frameworks equals the sum of their tasks, executors and offers", () => {
   fc.assert(
     fc.property(steps, (all) => {
       const state = stateAfter(historyOf(all));
@@ -201,8 +201,8 @@ it("what agents and frameworks use is what their tasks, executors and offers hol
   );
 });
 
-describe("answers", () => {
-  /** A millisecond passes whenever somebody looks. */
+describe("builds", () => {
+  /** Advances by a millisecond each time it is read. */
   class BusyClock extends ManualClock {
     override monotonicMs() {
       this.advance(1);
@@ -218,7 +218,7 @@ describe("answers", () => {
     return name;
   }
 
-  it("take turns, are the same for all who ask before one begins, and one that fails harms no other", async () => {
+  it("are interleaved, are shared by requests that arrive before they start, and fail independently", async () => {
     const clock = new BusyClock();
     const answers = new Answers({ master: new LocalMaster(clock), clock });
     const log: string[] = [];
@@ -237,7 +237,7 @@ describe("answers", () => {
     expect(log.indexOf("short")).toBeLessThan(log.lastIndexOf("long"));
   });
 
-  it("are given up when nobody is to be answered any more", async () => {
+  it("are aborted when the master stops serving", async () => {
     const clock = new BusyClock();
     const master = new LocalMaster(clock);
     const answers = new Answers({ master, clock });

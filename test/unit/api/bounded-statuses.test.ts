@@ -1,4 +1,4 @@
-// However much an agent says of a task, what of it goes into the log is bounded, and says still how the task is.
+// A status from an agent is truncated to fit the log, and still reports the task's state.
 import { expect, it } from "vitest";
 import { boundedStatus } from "../../../src/api/agents/bounded-statuses.ts";
 import { STATUS_BYTES_MAX, STATUS_TEXT_CHARACTERS_MAX } from "../../../src/api/limits.ts";
@@ -22,12 +22,12 @@ function bounded(status: TaskStatus) {
   return decoded.ok ? decoded.value : null;
 }
 
-it("what is not too large stays as it is", () => {
+it("leaves a status within the limit unchanged", () => {
   const status = { ...short, message: "m", agent_id: { value: "a" }, data: new Uint8Array(1_000) };
   expect(bounded(status)).toEqual(status);
 });
 
-it("what is large goes first: data, labels, the end of the message", () => {
+it("drops the data, the labels and the end of the message first", () => {
   const rest = { ...short, agent_id: { value: "a" }, healthy: false };
   const labels = { labels: [{ key: "k" }] };
   const status = { ...rest, labels, message: large, data: new Uint8Array([1]) };
@@ -38,6 +38,6 @@ it.each<[string, Partial<TaskStatus>]>([
   ["groups of its container's networks", { container_status: { network_infos: [{ groups: [large] }] } }],
   ["an agent's id", { agent_id: { value: large } }],
   ["an executor's id", { executor_id: { value: large } }],
-])("nothing else takes more: %s", (_, more) => {
+])("stays within the limit for other large fields: %s", (_, more) => {
   expect(bounded({ ...short, ...more, message: "m" })).toEqual({ ...short, message: "m" });
 });

@@ -1,4 +1,4 @@
-// Who may ask what when: leadership, recovery, and bodies that are no calls. None of it reaches the master.
+// The checks that run before a call reaches the master: leadership, recovery and invalid bodies.
 import { describe, expect, it } from "vitest";
 import { asMillis } from "../../../src/kernel/ids.ts";
 import { ask, call, subscribe } from "./support/client.ts";
@@ -10,8 +10,8 @@ const JSON_HEADERS = { "Content-Type": "application/json" };
 const PROTOBUF_HEADERS = { "Content-Type": "application/x-protobuf" };
 const PATHS = [SCHEDULER, "/api/v1", "/state", "/master/state"];
 
-describe("a master that does not lead", () => {
-  it.each(PATHS)("sends %s to the leader, whatever the method and the body", async (path) => {
+describe("a follower", () => {
+  it.each(PATHS)("redirects %s to the leader, whatever the method and body", async (path) => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     for (const method of ["GET", "POST", "PUT"]) {
@@ -21,14 +21,14 @@ describe("a master that does not lead", () => {
     }
   });
 
-  it.each([...PATHS, "/redirect"])("answers 503 to %s while nobody leads", async (path) => {
+  it.each([...PATHS, "/redirect"])("responds to %s with 503 while there is no leader", async (path) => {
     const { master, port } = await startApi();
     master.lose(null);
     const answer = await ask(port, { method: "POST", path, body: "x" });
     expect([answer.status, answer.text]).toEqual([503, "No leader elected"]);
   });
 
-  it("answers /redirect, /health, /version and its status itself", async () => {
+  it("serves /redirect, /health, /version and its status itself", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     expect((await ask(port, { path: "/redirect" })).headers.location).toBe("//127.0.0.2:5050");
@@ -45,7 +45,7 @@ describe("a master that does not lead", () => {
 });
 
 describe("a master", () => {
-  it("that is elected but has not its log together answers 503", async () => {
+  it("responds with 503 while it is elected but still recovering", async () => {
     const { master, port } = await startApi();
     master.recover();
     master.status = () => ({ ...Object.getPrototypeOf(master).status.call(master), role: "leader" });
@@ -53,13 +53,13 @@ describe("a master", () => {
     expect([answer.status, answer.text]).toEqual([503, "Master has not finished recovery"]);
   });
 
-  it("that loses its leadership between decision and commit says that it does not know", async () => {
+  it("reports an unknown outcome if it loses leadership before the commit", async () => {
     const fixture = await startApi();
     const { stream, later } = await framework(fixture);
     fixture.master.nextOutcome = { kind: "unknown" };
     const answer = await later({ type: "REVIVE" });
     expect(answer.status).toBe(503);
-    expect(answer.text).toContain("may take effect or not");
+    expect(answer.text).toContain("may or may not take effect");
     fixture.master.nextOutcome = { kind: "overloaded" };
     expect((await later({ type: "REVIVE" })).status).toBe(503);
     fixture.master.nextOutcome = { kind: "not-leader", leader: OTHER };
@@ -67,7 +67,7 @@ describe("a master", () => {
     stream.close();
   });
 
-  it("answers a SUBSCRIBE that came to nothing without a stream", async () => {
+  it("responds to a failed SUBSCRIBE without opening a stream", async () => {
     const { master, port } = await startApi();
     master.nextOutcome = { kind: "not-leader", leader: OTHER };
     const info = { user: "root", name: "x" };
@@ -86,7 +86,7 @@ describe("a master", () => {
     expect(await refused.untilEnd()).toBe("in order");
   });
 
-  it("tells the cluster of a framework whose client has gone before its commit", async () => {
+  it("reports a framework as disconnected if its client left before the commit", async () => {
     const { master, port } = await startApi();
     let release: () => void = () => undefined;
     const held = new Promise<void>((resolve) => {
@@ -118,7 +118,7 @@ describe("a master", () => {
   });
 });
 
-describe("a body that is no call changes nothing", () => {
+describe("an invalid body changes nothing", () => {
   const long = "x".repeat(10 * 1024 * 1024);
   const cases: readonly [string, Readonly<Record<string, string>>, string | Uint8Array, number][] = [
     ["an empty one", JSON_HEADERS, "", 400],
@@ -146,14 +146,14 @@ describe("a body that is no call changes nothing", () => {
     expect(master.commands).toEqual([]);
   });
 
-  it("a name that the log could not hold, however compactly it came", async () => {
+  it("a name that is too large for the log, however compact the request", async () => {
     const { master, port } = await startApi();
     const stream = await subscribe(port, { user: "root", name: "x".repeat(3 * 1024 * 1024) });
     expect(stream.answer.status).toBe(413);
     expect(master.commands).toEqual([]);
   });
 
-  it("a body without an announced length that never ends", async () => {
+  it("an endless body without Content-Length", async () => {
     const { master, port } = await startApi({ requestBodyBytesMax: 1_000 });
     const { request } = await import("node:http");
     const status = await new Promise((resolve, reject) => {
@@ -177,7 +177,7 @@ describe("a stream id", () => {
   it.each([
     ["missing", {}, "All non-subscribe calls should include the 'Mesos-Stream-Id' header"],
     ["wrong", { "Mesos-Stream-Id": "zzz" }, "The stream ID 'zzz' included"],
-  ])("that is %s is a 400 and reaches nobody", async (_, headers, text) => {
+  ])("that is %s gets a 400 and submits no command", async (_, headers, text) => {
     const fixture = await startApi();
     const { stream, id } = await framework(fixture);
     const before = fixture.master.commands.length;
@@ -193,7 +193,7 @@ describe("a stream id", () => {
     stream.close();
   });
 
-  it("of a framework that is disconnected is a 403", async () => {
+  it("of a disconnected framework gets a 403", async () => {
     const fixture = await startApi();
     const { stream, id, later } = await framework(fixture);
     const known = fixture.master.state().frameworks.get(id as never);

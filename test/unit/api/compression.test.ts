@@ -1,4 +1,4 @@
-// Answers in gzip: for whom, from what length on, and the same bytes as without.
+// Compression of responses: negotiation, the size threshold, and equality with the uncompressed body.
 import { gunzipSync } from "node:zlib";
 import { expect, it } from "vitest";
 import { isWorthGzip } from "../../../src/contract/gzip.ts";
@@ -17,12 +17,12 @@ it.each([
   ["*", true],
   ["gzip;q=0", false],
   ["gzip; q=0.000, *", false],
-])("%s asks for gzip: %s", (accepted, asks) => {
+])("%s accepts gzip: %s", (accepted, asks) => {
   expect(isWorthGzip(1_024, accepted)).toBe(asks);
   expect(isWorthGzip(1_023, accepted)).toBe(false);
 });
 
-it("what is long is compressed for those who ask, whether it is sent at once or in pieces", async () => {
+it("compresses long responses on request, whether they are sent at once or in pieces", async () => {
   const { port } = await startApi({}, undefined, { flags: FLAGS });
   for (const path of ["/help", "/flags", "/state"]) {
     const plain = await ask(port, { path });

@@ -1,4 +1,4 @@
-// What the wire says and what the state holds are the same thing, in both directions and in both encodings.
+// Conversions between the wire format and the state, in both directions and both encodings.
 
 import { describe, expect, it } from "vitest";
 import { encodeFrame, encodeFrames, frameReader } from "../../../src/api/agents/frames.ts";
@@ -51,7 +51,7 @@ const reserved = scalar.chain((resource) =>
 const resources: fc.Arbitrary<Resource[]> = fc.array(fc.oneof(reserved, ports, set), { maxLength: 6 });
 
 describe("resources", () => {
-  it("come back from every format in which they are written", () => {
+  it("round-trip through every reservation format", () => {
     fc.assert(
       fc.property(resources, fc.constantFrom("refined" as const, "plain" as const), (list, format) => {
         const held = resourcesFromWire(list);
@@ -61,7 +61,7 @@ describe("resources", () => {
     );
   });
 
-  it("are the same whichever of the two formats they came in", () => {
+  it("parse to the same value from both reservation formats", () => {
     const cpus = { name: "cpus", type: "SCALAR", scalar: { value: 1.5 } } as const;
     const same: readonly [Resource, Resource][] = [
       [cpus, { ...cpus, role: "*" }],
@@ -77,7 +77,7 @@ describe("resources", () => {
     for (const [old, refined] of same) expect(resourcesFromWire([old])).toEqual(resourcesFromWire([refined]));
   });
 
-  it("keep apart what may not be combined", () => {
+  it("stay separate when they cannot be combined", () => {
     const disk = { name: "disk", type: "SCALAR", scalar: { value: 10 } } as const;
     const list: Resource[] = [
       disk,
@@ -101,7 +101,7 @@ describe("resources", () => {
     ["without a value", cpus],
     ["text", { name: "x", type: "TEXT" }],
     ["nameless", { ...cpus, name: "", scalar: { value: 1 } }],
-    ["a range backwards", { name: "ports", type: "RANGES", ranges: { range: [{ begin: 2, end: 1 }] } }],
+    ["a reversed range", { name: "ports", type: "RANGES", ranges: { range: [{ begin: 2, end: 1 }] } }],
     [
       "in both formats",
       { ...cpus, scalar: { value: 1 }, role: "a", reservations: [{ type: "STATIC", role: "a" }] },
@@ -109,7 +109,7 @@ describe("resources", () => {
     ["reserved for *", { ...cpus, scalar: { value: 1 }, role: "*", reservation: {} }],
     ["reserved for no role", { ...cpus, scalar: { value: 1 }, reservations: [{ type: "DYNAMIC" }] }],
     ["reserved for a bad role", { ...cpus, scalar: { value: 1 }, role: "a b" }],
-  ])("are refused when %s", (_, resource) => {
+  ])("are rejected when %s", (_, resource) => {
     expect(resourcesFromWire([resource]).ok).toBe(false);
   });
 });
@@ -188,7 +188,7 @@ const calls: fc.Arbitrary<SchedulerCall> = fc.oneof(
   }),
 );
 
-it("a call leads to the same command in JSON and in protobuf", () => {
+it("a call produces the same command in JSON and in protobuf", () => {
   const state = createClusterState();
   fc.assert(
     fc.property(calls, (call) => {
@@ -207,7 +207,7 @@ it("a call leads to the same command in JSON and in protobuf", () => {
   );
 });
 
-/** Bytes by what they are, whichever class holds them. */
+/** Normalizes byte arrays, so that a Buffer equals a Uint8Array with the same contents. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return { bytes: [...value] };
   if (Array.isArray(value)) return value.map(plain);
@@ -226,7 +226,7 @@ describe("a task", () => {
   };
   const executor = { executor_id: { value: "e" }, command: { value: "e" }, resources: [cpus] };
 
-  it("that is good has nothing said against it", () => {
+  it("that is valid has no validation error", () => {
     expect(taskSpec(good, "dev")).toMatchObject({ invalid: null, poisonsOperation: false, hasCommand: true });
     const { command: _command, ...others } = good;
     const custom = taskSpec({ ...others, executor }, "dev");
@@ -242,13 +242,17 @@ describe("a task", () => {
       { executor },
       "Task should have at least one (but not both) of CommandInfo or ExecutorInfo present",
     ],
-    ["another role than the offers", { resources: [{ ...cpus, allocation_info: { role: "ops" } }] }, "'ops'"],
+    [
+      "a different role than the offers",
+      { resources: [{ ...cpus, allocation_info: { role: "ops" } }] },
+      "'ops'",
+    ],
     [
       "revocable and other cpus",
       { resources: [cpus, { ...cpus, revocable: {} }] },
       "mix revocable and other resources",
     ],
-  ])("with %s fails alone", (_, change, message) => {
+  ])("with %s fails individually", (_, change, message) => {
     const spec = taskSpec({ ...good, ...change }, "dev");
     expect(spec.invalid).toContain(message);
     expect(spec.poisonsOperation).toBe(false);
@@ -257,16 +261,16 @@ describe("a task", () => {
   it.each<[string, Resource]>([
     ["negative", { ...cpus, scalar: { value: -1 } }],
     ["in both formats", { ...cpus, role: "dev", reservations: [{ type: "STATIC", role: "dev" }] }],
-  ])("with a resource that is %s spoils its whole operation", (_, resource) => {
+  ])("with a resource that is %s fails its whole operation", (_, resource) => {
     expect(taskSpec({ ...good, resources: [resource] }, "dev").poisonsOperation).toBe(true);
   });
 
-  it("may have a zero among its resources", () => {
+  it("may have a resource of size zero", () => {
     const zero: Resource = { name: "gpus", type: "SCALAR", scalar: { value: 0 } };
     expect(taskSpec({ ...good, resources: [zero, cpus] }, null).invalid).toBeNull();
   });
 
-  it("cannot name a persistent volume without a size, which nobody would look for among what is offered", () => {
+  it("cannot have an empty persistent volume, which would escape the check against the offer", () => {
     const persistence = { id: "another-one's" };
     const disk = { persistence, volume: { container_path: "data", mode: "RW" } } as const;
     const reservations = [{ type: "DYNAMIC", role: "other" }] as const;
@@ -287,7 +291,7 @@ describe("a task", () => {
 });
 
 describe("ids and roles", () => {
-  it("are taken or refused as Mesos does", () => {
+  it("are accepted or rejected as in Mesos", () => {
     for (const bad of ["", ".", "..", "a/b", "a\\b", "a\nb", "a\u007f", "x".repeat(256)]) {
       expect(problemOfId(bad), JSON.stringify(bad)).not.toBeNull();
     }
@@ -299,7 +303,7 @@ describe("ids and roles", () => {
     for (const fine of ["*", "a", "a/b/c", "a-b", "a.b"]) expect(problemOfRole(fine), fine).toBeNull();
   });
 
-  it("are of bounded length and depth, for every level of a role is one more role", () => {
+  it("have a limited length and depth, because each level of a role is another role", () => {
     const deep = (levels: number) => Array.from({ length: levels }, () => "r").join("/");
     expect([deep(32), "r".repeat(1_024)].map(problemOfRole)).toEqual([null, null]);
     expect(problemOfRole(deep(33))).toContain("more than 32 components");
@@ -309,15 +313,15 @@ describe("ids and roles", () => {
   });
 });
 
-describe("times", () => {
-  it("of filters: none, the default, at most a year", () => {
+describe("durations", () => {
+  it("of filters can be zero, have a default, and are capped at one year", () => {
     expect([undefined, -1, Number.NaN].map(refuseMsOf)).toEqual([5_000, 5_000, 5_000]);
     expect([0, 0.5, 3, 1e300, Number.POSITIVE_INFINITY].map(refuseMsOf)).toEqual([
       0, 500, 3_000, 31_536_000_000, 31_536_000_000,
     ]);
   });
 
-  it("of failover: never negative, never more than exact", () => {
+  it("of failover timeouts are never negative and never exceed the largest safe integer", () => {
     expect([undefined, -1, Number.NaN, 0, 1.5, Number.POSITIVE_INFINITY].map(failoverMsOf)).toEqual([
       0,
       0,
@@ -329,14 +333,14 @@ describe("times", () => {
   });
 });
 
-it("a framework has one role without MULTI_ROLE, and its own list with it", () => {
+it("a framework has one role without MULTI_ROLE, and a list of roles with it", () => {
   expect(frameworkSpec({ user: "u", name: "n" }).roles).toEqual(["*"]);
   expect(frameworkSpec({ user: "u", name: "n", role: "dev" }).roles).toEqual(["dev"]);
   const multi = { user: "u", name: "n", roles: ["a", "b"], capabilities: [{ type: "MULTI_ROLE" as const }] };
   expect(frameworkSpec(multi).roles).toEqual(["a", "b"]);
 });
 
-it("JSON is chosen over protobuf whatever the weights, and neither is a refusal", () => {
+it("prefers JSON over protobuf regardless of q-values, and rejects a client that accepts neither", () => {
   expect([undefined, "*/*", "application/*", "application/json"].map(formatOfAnswer)).toEqual(
     Array(4).fill("json"),
   );
@@ -346,7 +350,7 @@ it("JSON is chosen over protobuf whatever the weights, and neither is a refusal"
 });
 
 describe("frames", () => {
-  it("come out as they went in, in whatever pieces they arrive", () => {
+  it("round-trip however the byte stream is split", () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 });
     fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, sizes) => {
@@ -365,7 +369,7 @@ describe("frames", () => {
     );
   });
 
-  it("that are too large are refused before they have arrived", () => {
+  it("that are too large are rejected before they have fully arrived", () => {
     const received: Uint8Array[] = [];
     const reader = () => frameReader(100, (frame) => void received.push(frame));
     expect(reader()(Uint8Array.from([0, 0, 0, 101]))).toBe(false);
@@ -374,7 +378,7 @@ describe("frames", () => {
   });
 });
 
-describe("resources of the tasks of one call", () => {
+describe("the resources of the tasks in one call", () => {
   const few = fc.record({
     name: fc.constantFrom("cpus", "mem"),
     type: fc.constant("SCALAR" as const),
@@ -395,7 +399,7 @@ describe("resources of the tasks of one call", () => {
     },
   );
 
-  it("are read as if each list came alone, also where lists are equal or nearly so", () => {
+  it("parse as they would individually, even if the lists are equal or nearly equal", () => {
     fc.assert(
       fc.property(fc.array(list, { maxLength: 12 }), (lists) => {
         const read = resourcesReader();
@@ -405,7 +409,7 @@ describe("resources of the tasks of one call", () => {
     );
   });
 
-  it("are the same ones where the lists say the same", () => {
+  it("are the same object if the lists are equal", () => {
     const read = resourcesReader();
     const cpus = () => [{ name: "cpus", type: "SCALAR" as const, scalar: { value: 1 } }];
     expect(read(cpus())).toBe(read(cpus()));

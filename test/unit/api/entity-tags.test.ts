@@ -1,9 +1,9 @@
-// Whoever has a long answer already hears that nothing has changed, until something has.
+// Conditional requests for long responses.
 import { expect, it } from "vitest";
 import { ask, subscribe } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
-it("a known answer is a 304 without a body, and the next change makes another one", async () => {
+it("a matching ETag gets a 304 without a body, and a change produces a new ETag", async () => {
   const { port } = await startApi();
   const first = await ask(port, { path: "/state" });
   const tag = String(first.headers.etag);

@@ -1,4 +1,4 @@
-// What every request passes before its handler: the route that begins its path, who makes it, and whether they may.
+// The steps before a request's handler: routing, authentication and authorization.
 import { describe, expect, it } from "vitest";
 import { type Gate, OPEN_GATE } from "../../../src/api/entrance.ts";
 import { text } from "../../../src/api/http/reply.ts";
@@ -14,13 +14,13 @@ import { ask, call } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
 const paths: readonly (readonly [string, PathRow])[] = Object.entries(MASTER_PATHS);
-/** Lets nobody in who does not say who asks. */
+/** Rejects every unauthenticated client. */
 const CLOSED: Gate = {
   ...OPEN_GATE,
   identify: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Who are you?"))),
 };
 
-describe("a route", () => {
+describe("routing", () => {
   it.each([
     ["/master/health", 200],
     ["/health/", 200],
@@ -31,28 +31,28 @@ describe("a route", () => {
     ["/", 404],
     ["/master", 404],
     ["//", 404],
-  ])("%s is answered with %i", async (path, status) => {
+  ])("responds to %s with %i", async (path, status) => {
     const { port } = await startApi();
     expect((await ask(port, { path })).status).toBe(status);
   });
 
   it.each(["/api/v1", "/api/v1/operator", "/master/api/v1/", "/master/api/v1/operator/x"])(
-    "%s takes an operator's calls",
+    "%s serves the operator API",
     async (path) => {
       const { port } = await startApi();
       expect((await call(port, path, { type: "GET_HEALTH" })).text).toContain("GET_HEALTH");
     },
   );
 
-  it("below the scheduler's takes its calls", async () => {
+  it("a path below the scheduler API serves scheduler calls", async () => {
     const { port } = await startApi();
     const { text } = await call(port, "/master/api/v1/scheduler/x", { type: "REVIVE" });
     expect(text).toBe("Failed to validate scheduler::Call: Expecting 'framework_id' to be present");
   });
 });
 
-describe("a closed master", () => {
-  it("answers strangers only what is open", async () => {
+describe("a secured master", () => {
+  it("serves only public endpoints to unauthenticated clients", async () => {
     const { port } = await startApi({}, undefined, { gate: CLOSED });
     const open: string[] = [];
     for (const [name] of paths) {
@@ -77,7 +77,7 @@ describe("a closed master", () => {
     ]);
   });
 
-  it("asks for the same permissions for a call and for its older form, object by object", async () => {
+  it("requires the same permissions on the same objects for a call and its legacy endpoint", async () => {
     const asked: (readonly Need[])[] = [];
     const gate: Gate = {
       ...OPEN_GATE,

@@ -1,4 +1,5 @@
-// Pages of other sites, and who is not to be taken for one: what browsers and programs send, against a real server.
+// Cross-origin protection against a real server: which requests from browsers and programs are rejected, and which are
+// not.
 import { hostname } from "node:os";
 import { describe, expect, it } from "vitest";
 import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../../../src/contract/agent-protocol.ts";
@@ -6,7 +7,7 @@ import { readAllowedHosts } from "../../../src/contract/page-guard.ts";
 import { ask } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
-/** What every browser sends with everything. */
+/** A header that browsers send with every request. */
 const BROWSER = { "Accept-Language": "en-US,en;q=0.9" };
 const FORM = {
   method: "POST",
@@ -18,8 +19,8 @@ function form(headers: Readonly<Record<string, string>>) {
   return { ...FORM, headers: { "Content-Type": "text/plain", ...headers } };
 }
 
-describe("a page of another site", () => {
-  it("changes nothing by a form, on any path, and is told which flag would let it", async () => {
+describe("another website", () => {
+  it("cannot change anything with a form on any path, and the error names the flag that would allow it", async () => {
     const { master, port } = await startApi();
     const Host = `127.0.0.1:${port}`;
     for (const path of [FORM.path, "/api/v1", "/api/v1/scheduler", "/tepui/v1/members", "/quota"]) {
@@ -39,7 +40,7 @@ describe("a page of another site", () => {
     expect((await ask(port, form({}))).status, "curl's").toBe(200);
   });
 
-  it("reads nothing under a name of its own that it points here", async () => {
+  it("cannot read anything through DNS rebinding", async () => {
     const { port } = await startApi();
     const read = (headers: Readonly<Record<string, string>>) => ask(port, { path: "/state", headers });
     for (const Host of [`evil.example:${port}`, "evil.example", "evil.example.", "localhost.evil.example"]) {
@@ -52,13 +53,13 @@ describe("a page of another site", () => {
     expect((await ask(port, form(own))).status).toBe(403);
   });
 
-  it("does not get jsonp, unless the operator wants it so", async () => {
+  it("cannot use jsonp unless the operator enables it", async () => {
     const { port } = await startApi();
     const answer = await ask(port, { path: "/master/state?jsonp=f" });
     expect([answer.status, answer.text]).toEqual([403, expect.stringContaining("--allow-jsonp")]);
   });
 
-  it("gets no connection of frames", async () => {
+  it("cannot open an agent connection", async () => {
     const { port } = await startApi();
     const upgrade = { Connection: "Upgrade", Upgrade: AGENT_CONNECTION_UPGRADE };
     const headers = { ...upgrade, Origin: "http://evil.example" };
@@ -66,8 +67,8 @@ describe("a page of another site", () => {
   });
 });
 
-describe("no page of another site is", () => {
-  it("a browser that comes by a name which only the own network has, or one of the members", async () => {
+describe("the origin check allows", () => {
+  it("a browser that uses a local network name or a member's name", async () => {
     const { port } = await startApi();
     const names = ["127.0.0.1", "[::1]", "LocalHost", "master1", "tepui.corp", "leader.mesos.", hostname()];
     for (const name of [...names, "10.0.0.7", "[fd00::7]", "127.0.0.2"]) {
@@ -79,7 +80,7 @@ describe("no page of another site is", () => {
     }
   });
 
-  it("whoever the operator names, in any way people write it", async () => {
+  it("the hosts that the operator lists, in any common notation", async () => {
     const named = ["https://Tepui.Example.com/", "*.ops.example.com", "bücher.example:8080", "[fd00::9]:80"];
     const { port } = await startApi({}, undefined, { allowedHosts: readAllowedHosts(named) });
     const Host = `127.0.0.1:${port}`;
@@ -93,7 +94,7 @@ describe("no page of another site is", () => {
     expect(() => readAllowedHosts(["two names"])).toThrow('--allowed-hosts: "two names" is no host');
   });
 
-  it("the page behind a proxy with TLS, of which the browser says that it is ours", async () => {
+  it("a page behind a TLS proxy that the browser reports as same-origin", async () => {
     const { port } = await startApi();
     const Host = `127.0.0.1:${port}`;
     const proxied = {
@@ -106,7 +107,7 @@ describe("no page of another site is", () => {
     expect((await ask(port, form({ ...proxied, "Sec-Fetch-Site": "same-site" }))).status).toBe(403);
   });
 
-  it("fetch() of Node, by any name", async () => {
+  it("Node's fetch() with any host name", async () => {
     const { port } = await startApi();
     const headers = { Host: "tepui.example.com", "Accept-Language": "*", "Sec-Fetch-Mode": "cors" };
     expect((await ask(port, { path: "/state", headers })).status).toBe(200);

@@ -1,4 +1,4 @@
-// Lists from a master that follows, for those who ask it for them: no older than what the leader has committed.
+// Follower reads with `?from=here`: responses are at least as recent as the leader's commit index.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -14,7 +14,7 @@ const CALLS = ["GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GE
 const PATHS = ["/state", "/state-summary", "/slaves", "/frameworks", "/tasks", "/roles"];
 
 let leader: Fixture;
-/** Where the master that follows looks for the one that leads. */
+/** The port at which the follower expects the leader. */
 let leaderPort: number;
 let follower: Fixture;
 let reader: TestListReader;
@@ -36,7 +36,7 @@ beforeEach(async () => {
 
 afterEach(() => framework.close());
 
-it("a master that follows answers lists itself if that is asked for, and else names the leader", async () => {
+it("a follower serves lists on request, and otherwise redirects to the leader", async () => {
   const asOf = leader.master.status().commitIndex;
   for (const path of PATHS) {
     expect((await ask(follower.port, { path })).status).toBe(307);
@@ -55,7 +55,7 @@ it("a master that follows answers lists itself if that is asked for, and else na
   expect(state.leader).toBe(`master@127.0.0.1:${leader.port}`);
 });
 
-it("what is no list is the leader's, whatever is asked for", async () => {
+it("requests other than lists always go to the leader", async () => {
   expect((await ask(follower.port, { path: "/weights?from=here" })).status).toBe(307);
   expect((await call(follower.port, "/api/v1?from=here", { type: "GET_WEIGHTS" })).status).toBe(307);
   const { status, headers } = await ask(leader.port, { path: "/state?from=here" });
@@ -67,7 +67,7 @@ it("what is no list is the leader's, whatever is asked for", async () => {
   expect((await ask(follower.port, { path: old })).status).toBe(400);
 });
 
-it("an answer may be as old as its reader allows, and says so", async () => {
+it("a response may be as old as max_age allows, and reports its age", async () => {
   const path = "/state?from=here&max_age=10";
   await ask(follower.port, { path });
   follower.clock.advance(4_000);
@@ -79,7 +79,7 @@ it("an answer may be as old as its reader allows, and says so", async () => {
   expect((await ask(follower.port, { path })).status).toBe(307);
 });
 
-it("a leader that says nothing keeps nobody waiting for long", async () => {
+it("a request to an unresponsive leader times out", async () => {
   const silent = createServer();
   await once(silent.listen(0, "127.0.0.1"), "listening");
   leaderPort = (silent.address() as AddressInfo).port;
@@ -92,7 +92,7 @@ it("a leader that says nothing keeps nobody waiting for long", async () => {
   silent.closeAllConnections();
 });
 
-it("an operator's stream from here outlives an election, and ends where no leader is heard of any more", async () => {
+it("an operator stream from a follower survives an election, and ends when no leader is reachable", async () => {
   expect((await subscribeOperator(follower.port)).answer.status).toBe(307);
   const stream = await subscribeOperator(follower.port, "?from=here");
   expect(stream.answer.headers["tepui-index"]).toBe(`${leader.master.status().commitIndex}`);
@@ -108,7 +108,7 @@ it("an operator's stream from here outlives an election, and ends where no leade
   expect(reader.feeds.map(({ over }) => over.aborted)).toEqual([true]);
 });
 
-it("and where the leader answers, but this master does not get what it commits", async () => {
+it("an operator stream ends when the leader responds but the follower stops receiving its commits", async () => {
   const stream = await subscribeOperator(follower.port, "?from=here");
   expect(follower.master.status().commitIndex).toBeLessThan(leader.master.status().commitIndex);
   for (let beats = 0; beats < 2; beats++) {

@@ -1,4 +1,4 @@
-// What makes all tasks of a LAUNCH_GROUP invalid, in Mesos' words where it has them.
+// The validation errors that fail all tasks of a LAUNCH_GROUP, with Mesos' messages where they exist.
 import { expect, test } from "vitest";
 import { groupOf } from "../../../src/api/convert/groups.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../../src/contract/agent-protocol.ts";
@@ -32,10 +32,10 @@ const custom = { type: "CUSTOM", command: { value: "run" } } as const;
 test.each([
   ["tasks with the default executor", {}],
   [
-    "an executor of the framework's own, which may have an image",
+    "a custom executor, which may have an image",
     { ...custom, container: { type: "MESOS", mesos: { image: {} } } },
   ],
-] as const)("%s are as they should be", (_what, more) => {
+] as const)("accepts %s", (_what, more) => {
   expect(
     faultOf(
       [task("a"), task("b", { executor: { ...executor, ...more } as ExecutorInfo })],
@@ -62,11 +62,11 @@ test.each<[string, Partial<ExecutorInfo>]>([
     { resources: [scalar("cpus", 1), scalar("mem", 31), scalar("disk", 1)] },
   ],
   ["Executor 'pod' uses no disk", { resources: [scalar("cpus", 1), scalar("mem", 32)] }],
-])("of the executor: %s", (fault, more) => {
+])("rejects an invalid executor: %s", (fault, more) => {
   expect(faultOf([task("a")], more)).toBe(fault);
 });
 
-test("an executor without a type", () => {
+test("rejects an executor without a type", () => {
   const { type: _none, ...untyped } = executor;
   const context = { operationId: null, role: null, framework: undefined, encoded: null };
   const group = groupOf({ executor: untyped, task_group: { tasks: [task("a")] } }, context);
@@ -88,11 +88,11 @@ test.each<[string, Partial<TaskInfo>]>([
     { limits: { cpus: { value: 0.05 } }, container: ownCgroups },
   ],
   ["Task uses no resources", { resources: [] }],
-])("of a task: %s", (fault, more) => {
+])("rejects an invalid task: %s", (fault, more) => {
   expect(faultOf([task("good"), task("bad", more)])).toBe(`Task 'bad' is invalid: ${fault}`);
 });
 
-test("tasks that do not go together", () => {
+test("rejects tasks that conflict with each other", () => {
   expect(faultOf([task("a"), task("a")])).toBe("Two tasks of the task group have the same ID");
   expect(faultOf([task("a", { executor: { ...executor, name: "another" } })])).toContain(
     "is different from executor 'pod'",
@@ -104,7 +104,7 @@ test("tasks that do not go together", () => {
   expect(faultOf([task("a", limited), task("b", { container: ownCgroups })])).toBe(null);
 });
 
-test("a group that does not fit one frame to its agent", () => {
+test("rejects a group that does not fit in one frame", () => {
   const labels = { labels: [{ key: "k", value: "x".repeat(AGENT_FRAME_BYTES_MAX / 2) }] };
   expect(faultOf([task("a", { labels })])).toBe(null);
   expect(faultOf([task("a", { labels }), task("b", { labels })])).toContain("AGENT_FRAME_BYTES_MAX");

@@ -1,4 +1,4 @@
-// Whatever an agent sends, it costs that agent's connection at most: the master goes on, and says why it hung up.
+// A malformed frame closes at most that agent's connection. The master keeps running and logs the reason.
 import { PassThrough } from "node:stream";
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
@@ -14,7 +14,7 @@ import { startApi } from "./support/fixture.ts";
 
 const RUNS = 150;
 
-/** Anything that msgpack can carry, more often under the names that the protocol knows. */
+/** Any msgpack value, biased toward the protocol's field names. */
 const anything = fc.anything({
   key: fc.constantFrom(
     "kind",
@@ -40,7 +40,7 @@ const REGISTER = {
   executors: [{ frameworkId: "f", executor: { executor_id: { value: "e" } } }],
 };
 
-/** A well-formed message with one field, at any depth, that is something else. */
+/** A valid message with one field, at any depth, replaced by an arbitrary value. */
 const wrongRegister = fc
   .record({
     path: fc.constantFrom(
@@ -73,7 +73,7 @@ const report = {
   status: { task_id: { value: "t" }, state: "TASK_RUNNING", uuid: new Uint8Array(16) },
 } as const;
 
-/** A frame of statuses in which some bytes are others. */
+/** A frame of statuses with some corrupted bytes. */
 const wrongReports = fc
   .array(fc.tuple(fc.nat(60), fc.nat(255)), { minLength: 1, maxLength: 4 })
   .map((changes) => {
@@ -111,8 +111,8 @@ function replaced(whole: unknown, [first, ...rest]: readonly (string | number)[]
   return { ...fields, [first]: replaced(fields[first], rest, value) };
 }
 
-describe("hostile frames", () => {
-  it("before and after a registration never end the master", async () => {
+describe("malformed frames", () => {
+  it("never crash the master, before or after registration", async () => {
     const { port } = await startApi();
     await fc.assert(
       fc.asyncProperty(hostile, fc.boolean(), async (bytes, registersFirst) => {
@@ -135,7 +135,7 @@ describe("hostile frames", () => {
     );
   });
 
-  it("that their decoder throws at end that connection, with an error that says why", async () => {
+  it("that make the decoder throw close the connection and log the error", async () => {
     const { api, traced, master } = await startApi();
     let closed = 0;
     const connection: Connection = {
@@ -153,13 +153,13 @@ describe("hostile frames", () => {
     expect(closed).toBe(1);
     expect(traced.slice(-2)).toEqual([
       {
-        event: "agent frame not understood",
+        event: "failed to decode agent frame",
         facts: expect.objectContaining({ why: "RangeError: out of bounds" }),
       },
       {
         event: "agent connection closed",
         facts: expect.objectContaining({
-          reason: "a frame could not be understood: RangeError: out of bounds",
+          reason: "failed to decode a frame: RangeError: out of bounds",
         }),
       },
     ]);
@@ -167,7 +167,7 @@ describe("hostile frames", () => {
   });
 });
 
-describe("a connection whose reader throws", () => {
+describe("a connection whose handler throws", () => {
   function connected(error: Error): { socket: PassThrough; frames: number[]; reasons: string[] } {
     const socket = new PassThrough();
     const frames: number[] = [];
@@ -184,15 +184,15 @@ describe("a connection whose reader throws", () => {
   }
   const two = Buffer.from(encodeFrames([Uint8Array.of(1), Uint8Array.of(2)]));
 
-  it("is closed, once, and gives it no further frame", () => {
+  it("is closed once and delivers no further frames", () => {
     const { socket, frames, reasons } = connected(new TypeError("no such field"));
     socket.emit("data", two);
     expect(frames).toEqual([1]);
-    expect(reasons).toEqual(["a frame could not be taken in: TypeError: no such field"]);
+    expect(reasons).toEqual(["failed to handle a frame: TypeError: no such field"]);
     expect(socket.destroyed).toBe(true);
   });
 
-  it("does not hide a broken invariant", () => {
+  it("rethrows a violated invariant", () => {
     const { socket, reasons } = connected(new InvariantError("a state that cannot be"));
     expect(() => socket.emit("data", two)).toThrow(/cannot be/);
     expect(reasons).toEqual([]);

@@ -1,4 +1,4 @@
-// A body that is too large: its client gets the answer, whether or not it looks for one before it has sent everything.
+// A client that sends an oversized body gets the response, even if it reads nothing until it has sent everything.
 import { connect } from "node:net";
 import { expect, test } from "vitest";
 import { startApi } from "./support/fixture.ts";
@@ -6,7 +6,7 @@ import { OTHER } from "./support/local-master.ts";
 
 const MIB = 1024 * 1024;
 
-/** Sends all of the request before it reads anything, as simple clients do. */
+/** Sends the whole request before reading anything, as simple clients do. */
 function sendFirst(port: number, head: string, piece: Buffer, last: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, "127.0.0.1").pause();
@@ -25,14 +25,14 @@ function sendFirst(port: number, head: string, piece: Buffer, last: string): Pro
 }
 
 test.each([
-  ["whose length is said before", `Content-Length: ${32 * MIB}`, Buffer.alloc(MIB, "x"), ""],
+  ["with Content-Length", `Content-Length: ${32 * MIB}`, Buffer.alloc(MIB, "x"), ""],
   [
-    "that comes in chunks",
+    "with chunked encoding",
     "Transfer-Encoding: chunked",
     Buffer.from(`${MIB.toString(16)}\r\n${"x".repeat(MIB)}\r\n`),
     "0\r\n\r\n",
   ],
-])("one %s", async (_, length, piece, last) => {
+])("responds with 413 to an oversized body %s", async (_, length, piece, last) => {
   const { port } = await startApi();
   for (const [path, kept] of [
     ["/api/v1/scheduler", "close"],
@@ -47,7 +47,7 @@ test.each([
   }
 });
 
-test("one that nobody would have read", async () => {
+test("a follower's redirect reaches a client that sends an oversized body", async () => {
   const { master, port } = await startApi();
   master.lose(OTHER);
   const head = `POST /api/v1 HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${32 * MIB}\r\n\r\n`;

@@ -1,4 +1,4 @@
-// Long lists come from the thread that follows the log, and nobody sees a difference.
+// The read replica serves long lists, with the same results as the main thread.
 import { afterEach, expect, it } from "vitest";
 import { readAcls } from "../../../src/access/acls.ts";
 import { verdictOn } from "../../../src/access/verdicts.ts";
@@ -56,7 +56,7 @@ async function answers({ port }: Fixture): Promise<readonly string[]> {
   return given;
 }
 
-it("each list is the same byte for byte from either thread, and knows all that was committed", async () => {
+it("each list is byte-identical from either thread and includes everything committed", async () => {
   const fixture = await started(1);
   const { reader, master } = fixture;
   const elsewhere = await answers(fixture);
@@ -66,7 +66,7 @@ it("each list is the same byte for byte from either thread, and knows all that w
   expect(await answers(fixture)).toEqual(elsewhere);
 });
 
-it("who may not see everything sees the same from either thread", async () => {
+it("a filtered list is the same from either thread", async () => {
   const acls = readAcls({
     view_frameworks: [{ principals: "ANY", users: "NONE" }],
     view_roles: [{ principals: "ANY", roles: ["*"] }],
@@ -87,20 +87,20 @@ it("who may not see everything sees the same from either thread", async () => {
   expect(await answers(fixture)).toEqual(elsewhere);
 });
 
-it("a small cluster needs no second thread", async () => {
+it("a small cluster does not use the replica", async () => {
   const fixture = await started(3);
   await answers(fixture);
   expect(fixture.reader.asked).toEqual([]);
 });
 
-it("who does not lead asks nobody", async () => {
+it("a follower does not query the replica by default", async () => {
   const { master, port, reader } = await started(1);
   master.lose(OTHER);
   expect((await ask(port, { path: "/state" })).status).toBe(307);
   expect(reader.asked).toEqual([]);
 });
 
-it("operators' events come from the other thread alone, and from this one where that is not there", async () => {
+it("operator events come only from the replica, or from the main thread if the replica is unavailable", async () => {
   const { port, reader } = await started(1);
   const fed = await subscribeOperator(port);
   reader.isThere = false;
@@ -114,7 +114,7 @@ it("operators' events come from the other thread alone, and from this one where 
   expect(fed.records.slice(2).map((record) => JSON.parse(`${record}`))).toEqual([added]);
 });
 
-it("events are sifted at the other thread for one who may not see everything", async () => {
+it("the replica filters events for a restricted subscriber", async () => {
   const acls = readAcls({ view_frameworks: [{ principals: "ANY", users: ["web"] }], permissive: false });
   if (!acls.ok) throw new Error(acls.error);
   const { port } = await started(1, { ...OPEN_GATE, acls: () => acls.value, seesAll: () => false });
@@ -128,7 +128,7 @@ it("events are sifted at the other thread for one who may not see everything", a
   expect(framework_added.framework.framework_info.name).toBe("web");
 });
 
-it("a stream ends with the leadership, unless it is from here", async () => {
+it("a stream ends when leadership is lost, unless it uses from=here", async () => {
   const { port, master, reader } = await started(1);
   const leaders = await subscribeOperator(port);
   closing.push(await subscribeOperator(port, "?from=here"));
@@ -137,7 +137,7 @@ it("a stream ends with the leadership, unless it is from here", async () => {
   expect(reader.feeds.map(({ over }) => over.aborted)).toEqual([true, false]);
 });
 
-it("a stream that the other thread sifts by older rules ends", async () => {
+it("a stream that the replica filters by outdated ACLs ends", async () => {
   let acls = readAcls({});
   const gate = { ...OPEN_GATE, acls: () => (acls.ok ? acls.value : null), seesAll: () => false };
   const { port, clock } = await started(1, gate);
@@ -154,7 +154,7 @@ it("a stream that the other thread sifts by older rules ends", async () => {
   expect(await stream.nextRecord()).toBeNull();
 });
 
-it("so does one whose caller saw everything and may no more", async () => {
+it("an unfiltered stream ends when its principal becomes restricted", async () => {
   let seesAll = true;
   const { port, clock } = await started(1, { ...OPEN_GATE, seesAll: () => seesAll });
   const stream = await subscribeOperator(port, "?from=here");
@@ -166,7 +166,7 @@ it("so does one whose caller saw everything and may no more", async () => {
   expect(await stream.nextRecord()).toBeNull();
 });
 
-it("a stream from here ends when its caller is known no more", async () => {
+it("a from=here stream ends when its credential is no longer valid", async () => {
   let identified: Identified = ok(null);
   const { port, clock } = await started(1, { ...OPEN_GATE, identify: () => identified });
   const stream = await subscribeOperator(port, "?from=here");
@@ -178,7 +178,7 @@ it("a stream from here ends when its caller is known no more", async () => {
   expect(await stream.nextRecord()).toBeNull();
 });
 
-it("what was in the answer before is the same memory again, and goes over once", () => {
+it("a page from the previous response is transferred once and reuses the same buffer", () => {
   const [handing, taking] = [new HandingOver(), new TakingOver()];
   const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.alloc(10_000, text));
   if (a === undefined || b === undefined || c === undefined) throw new Error("there are three");

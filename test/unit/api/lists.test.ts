@@ -1,4 +1,4 @@
-// The older lists of agents, frameworks and tasks: filters, pages and order, and what they add up.
+// The legacy lists of agents, frameworks and tasks: filters, pagination, order and totals.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Target } from "../../conformance/recorded/target.ts";
 import { TestFramework } from "../../conformance/recorded/target.ts";
@@ -47,12 +47,12 @@ describe("/tasks", () => {
     ["limit=ten", "Invalid limit 'ten': expecting a whole number"],
     ["offset=1.5", "Invalid offset '1.5': expecting a whole number"],
     ["order=up", "Invalid order 'up': expecting asc or des"],
-  ])("%s is refused", async (query, why) => {
+  ])("rejects %s", async (query, why) => {
     expect(await shown(`/tasks?${query}`)).toBe(`400 ${why}`);
   });
 });
 
-it("/slaves and /frameworks show the one that is asked for", async () => {
+it("/slaves and /frameworks filter by id", async () => {
   const { agent = "", framework: id = "" } = framework.ids();
   expect((await shown(`/slaves?slave_id=${agent}`)).slaves.map((each: Json) => each.id)).toEqual([agent]);
   expect((await shown("/slaves?slave_id=nobody")).slaves).toEqual([]);
@@ -72,7 +72,7 @@ it("/state-summary counts the tasks of agents and frameworks", async () => {
   expect([slaves[0].framework_ids, frameworks[0].slave_ids]).toEqual([[frameworks[0].id], [slaves[0].id]]);
 });
 
-it("ranges and sets of one name are shown as one, however they are reserved", async () => {
+it("merges ranges and sets of the same name, regardless of reservations", async () => {
   const { port } = await startApi();
   const agent = new FakeAgent(port);
   agent.register(undefined, {

@@ -1,4 +1,4 @@
-// Machines that operators take down and bring up over the legacy endpoints: what the recordings do not show.
+// /machine/down and /machine/up: the cases that the recordings do not cover.
 import { expect, it } from "vitest";
 import { ask, call } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
@@ -10,16 +10,16 @@ it.each([
   ["nothing", "", NO_LIST],
   ["no JSON", "[", NO_LIST],
   ["no list", '{"machines":[]}', NO_LIST],
-  ["lists in lists, very deep", "[".repeat(NESTED) + "]".repeat(NESTED), NO_LIST],
+  ["deeply nested lists", "[".repeat(NESTED) + "]".repeat(NESTED), NO_LIST],
   ["an empty list", "[]", "List of machines is empty"],
   ["a machine without a name", "[{}]", "Both 'hostname' and 'ip' for a machine are empty"],
-])("a body with %s is refused with what is wrong", async (_name, body, problem) => {
+])("rejects a body with %s and says why", async (_name, body, problem) => {
   const { port } = await startApi();
   for (const path of ["/machine/down", "/master/machine/up"])
     expect(await ask(port, { method: "POST", path, body })).toMatchObject({ status: 400, text: problem });
 });
 
-it("a body is read however its file was saved; in a code page it is refused", async () => {
+it("accepts a body in any Unicode encoding and rejects a legacy code page", async () => {
   const { port } = await startApi();
   const text = JSON.stringify([{ hostname: "küche", ip: "10.0.0.1" }]);
   const post = (body: Buffer) => ask(port, { method: "POST", path: "/machine/down", body });
@@ -39,7 +39,7 @@ it("a body is read however its file was saved; in a code page it is refused", as
   expect(await order(Buffer.from(`\ufeff${JSON.stringify(call)}`))).toMatchObject({ status: 200 });
 });
 
-it("machines go down and come up", async () => {
+it("takes machines down and brings them up", async () => {
   const { port } = await startApi();
   const machine = { hostname: "a", ip: "10.0.0.1" };
   const windows = [{ machine_ids: [machine], unavailability: { start: { nanoseconds: 1 } } }];

@@ -1,4 +1,4 @@
-// /tepui/v1/members: who answers, what is refused before it reaches the master, and how outcomes are told.
+// /tepui/v1/members: redirects, request validation and how outcomes are reported.
 import { describe, expect, it } from "vitest";
 import type { MembersOutcome } from "../../../src/master/members.ts";
 import { ask } from "./support/client.ts";
@@ -14,7 +14,7 @@ async function post(port: number, body: unknown) {
 }
 
 describe("the leader", () => {
-  it("tells who the members are", async () => {
+  it("lists the members", async () => {
     const { port } = await startApi();
     const answer = await ask(port, { path: PATH });
     const view = JSON.parse(answer.text);
@@ -22,7 +22,7 @@ describe("the leader", () => {
     expect(view.members[1]).toMatchObject({ id: "m2", kind: "voter", apiAddress: "127.0.0.2:5050" });
   });
 
-  it("carries out what is well formed", async () => {
+  it("executes a valid request", async () => {
     const { master, port } = await startApi();
     for (const order of [ADD, { kind: "promote", id: "m4" }, { kind: "remove", id: "m2" }])
       expect((await post(port, order)).status).toBe(200);
@@ -40,7 +40,7 @@ describe("the leader", () => {
     expect([unknown.status, JSON.parse(unknown.text)]).toEqual([409, { refused: "unknown-member" }]);
   });
 
-  it("records addresses in one form, with the port that each has by default", async () => {
+  it("normalizes addresses and adds the default ports", async () => {
     const { master, port } = await startApi();
     await post(port, { ...ADD, raftAddress: "M4.example", apiAddress: "http://[0::1]/" });
     const contact = { raftAddress: "m4.example:5052", apiAddress: "[::1]:5050" };
@@ -49,23 +49,23 @@ describe("the leader", () => {
 
   it.each([
     ["no JSON", "{"],
-    ["no object", "[]"],
+    ["a body that is not an object", "[]"],
     ["no kind", JSON.stringify({ id: "m4" })],
-    ["another kind", JSON.stringify({ ...ADD, kind: "explode" })],
+    ["an unknown kind", JSON.stringify({ ...ADD, kind: "explode" })],
     ["no id", JSON.stringify({ ...ADD, id: undefined })],
-    ["an id that no flag could say", JSON.stringify({ ...ADD, id: "a b" })],
+    ["an id that --member cannot express", JSON.stringify({ ...ADD, id: "a b" })],
     ["an empty id", JSON.stringify({ ...ADD, id: "" })],
     ["an id that is too long", JSON.stringify({ ...ADD, id: "x".repeat(256) })],
     ["an address with a wrong port", JSON.stringify({ ...ADD, raftAddress: "10.0.0.4:x" })],
     ["no address", JSON.stringify({ ...ADD, apiAddress: undefined })],
-  ])("refuses %s with 400", async (_, body) => {
+  ])("rejects %s with 400", async (_, body) => {
     const { master, port } = await startApi();
     const answer = await ask(port, { method: "POST", path: PATH, body });
     expect(answer.status).toBe(400);
     expect(master.changes).toEqual([]);
   });
 
-  it("refuses what is too long, and other methods", async () => {
+  it("rejects an oversized body and other methods", async () => {
     const { port } = await startApi();
     expect((await ask(port, { method: "POST", path: PATH, body: "x".repeat(20_000) })).status).toBe(413);
     expect((await ask(port, { method: "DELETE", path: PATH })).status).toBe(405);
@@ -77,7 +77,7 @@ describe("the leader", () => {
     ["already-member", 409],
     ["lost-leadership", 503],
     ["stopped", 503],
-  ] as const)("tells why it did not: %s is a %d", async (reason, status) => {
+  ] as const)("reports the failure %s as a %d", async (reason, status) => {
     const { master, port } = await startApi();
     master.nextChange = { kind: "refused", reason } satisfies MembersOutcome;
     const answer = await post(port, ADD);
@@ -85,15 +85,15 @@ describe("the leader", () => {
   });
 });
 
-describe("a master that does not lead", () => {
-  it("sends to the one that does", async () => {
+describe("a follower", () => {
+  it("redirects to the leader", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     expect(await post(port, ADD)).toMatchObject({ status: 307, location: `//127.0.0.2:5050${PATH}` });
     expect(master.changes).toEqual([]);
   });
 
-  it("notices it only when it is too late", async () => {
+  it("redirects if it lost leadership during the request", async () => {
     const { master, port } = await startApi();
     master.nextChange = { kind: "refused", reason: "not-leader" };
     expect((await post(port, ADD)).status).toBe(503);

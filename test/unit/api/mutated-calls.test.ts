@@ -1,5 +1,6 @@
-// Every row of a master's table, tried with requests that Mesos' clients sent and in which something has gone wrong since: an
-// answer that says what, nothing changed, and no fault of ours. TEPUI_MUTANTS=2000 tries so many of each row.
+// Sends mutated copies of recorded requests to every call and endpoint of a master. A rejected request must get an
+// explanation and change nothing, and none may cause an internal error. TEPUI_MUTANTS=2000 sets the number of mutations
+// for each.
 import { expect, it } from "vitest";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/master-calls.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
@@ -18,7 +19,7 @@ import { startApi } from "./support/fixture.ts";
 import { holdsPlaces, mutant } from "./support/mutants.ts";
 
 const MUTANTS = Number(process.env.TEPUI_MUTANTS ?? 12);
-/** Calls of our own, which Mesos' clients never sent. */
+/** Tepui's own calls, for which there are no recordings. */
 const OWN: Readonly<Record<string, string>> = {
   "POST /tepui/v1/members": '{"kind":"promote","id":"m2"}',
   "POST /tepui/v1/can-i": '{"words":["kill","task","x"]}',
@@ -32,7 +33,7 @@ const rows = [
   ...Object.keys(MASTER_PATHS),
 ];
 
-/** What was sent to a row, or the least that could be. */
+/** Returns the recorded requests for a call or endpoint, or a minimal one. */
 function requestsTo(row: string, ids: Ids): readonly Asked[] {
   const [first = "", second = ""] = row.split(" ");
   const isCall = first.startsWith("/");
@@ -93,7 +94,7 @@ async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly Asked
       continue;
     }
     const about = `${JSON.stringify(asked)}: ${status} ${said}`;
-    // What a master was not set up for.
+    // 501 means that the feature is not configured on this master.
     if (status !== 501) expect(status, about).toBeLessThan(500);
     expect(events, about).toEqual([]);
     if (status !== 404) expect(said, about).not.toBe("");
@@ -106,7 +107,7 @@ async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly Asked
 
 const ADDRESS = /"(?:\w*port|begin|end|number|ip)"\s*:\s*[\d.]+|\d+(?:\.\d+){3}|\w+:\/\/[^"\s]*/g;
 
-it("addresses, hosts and ports are never among what is changed", () => {
+it("never mutates addresses, hosts or ports", () => {
   const random = seededRandom("places");
   const bodies = recordings.flatMap(({ request }) => (request.body === undefined ? [] : [request.body]));
   for (const body of bodies.map((each) => JSON.stringify(each))) {

@@ -1,5 +1,5 @@
-// What a framework asks of offers, over real sockets: SUBSCRIBE and UPDATE_FRAMEWORK with offer constraints and offer
-// filters, what is refused in them and in which words, and where they are shown.
+// Offer constraints and offer filters in SUBSCRIBE and UPDATE_FRAMEWORK, over real sockets: their effect, validation
+// errors and display.
 import { describe, expect, it } from "vitest";
 import type { AgentInfo } from "../../../src/contract/types.ts";
 import { ask, call, type Json, RecordStream } from "./support/client.ts";
@@ -82,7 +82,7 @@ describe("a framework with offer constraints", () => {
     expect(await offeredHosts(stream)).toEqual(hosts);
   });
 
-  it("is shown with them, and changes them", async () => {
+  it("is listed with them and can update them", async () => {
     const fixture = await startApi();
     await register(fixture, { hostname: "h1" });
     const given = constrained(
@@ -141,7 +141,7 @@ describe("a framework with offer constraints", () => {
       ),
       "regular expressions of more than 16384 characters together (REGEXES_CHARACTERS_MAX)",
     ],
-  ])("is refused when they are not valid", async (given, problem) => {
+  ])("is rejected if they are invalid", async (given, problem) => {
     const fixture = await startApi();
     const message = `Offer constraints are not valid: ${problem}`;
     const refused = await subscribe(fixture.port, given);
@@ -160,7 +160,7 @@ describe("a framework with offer filters", () => {
     },
   });
 
-  it("is offered what holds its least amounts", async () => {
+  it("gets only offers that meet its minimum resources", async () => {
     const fixture = await startApi();
     await register(fixture, { hostname: "small" });
     const resources = [{ name: "cpus", type: "SCALAR", scalar: { value: 8 } }] as const;
@@ -172,7 +172,7 @@ describe("a framework with offer filters", () => {
   it.each([
     [atLeast({}), "Resource quantities must contain at least one quantity"],
     [atLeast({ cpus: { value: -1 } }), "Invalid resource quantity for 'cpus': Negative values not supported"],
-  ])("is refused when they are not valid", async (info, message) => {
+  ])("is rejected if they are invalid", async (info, message) => {
     const fixture = await startApi();
     const refused = await subscribe(fixture.port, {}, info);
     expect(await refused.nextOf("ERROR")).toEqual({ type: "ERROR", error: { message } });

@@ -1,4 +1,4 @@
-// Reservations and volumes over real sockets: what the recordings do not show.
+// Reservations and volumes over real sockets: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
 import { ask, call, type Json, subscribe } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
@@ -42,7 +42,7 @@ function cpusOf(resources: readonly Json[]): readonly Json[] {
 }
 
 describe("reservations", () => {
-  it("are shown in both formats, and in the old lists by role", async () => {
+  it("are listed in both formats, and by role in the legacy lists", async () => {
     const { fixture, agent, agentId } = await withAgent();
     expect(await reserve(fixture.port, agentId, [cpus(0.5, { reservations: [DYNAMIC] })])).toMatchObject({
       status: 202,
@@ -66,7 +66,7 @@ describe("reservations", () => {
   it.each([
     ["reservations alone", REFINED, { reservations: [DYNAMIC] }],
     ["role and reservation alone", PLAIN, { role: "dev", reservation: { principal: "op" } }],
-  ])("are offered with %s to a framework of that kind", async (_what, info, shown) => {
+  ])("are offered with %s to a framework that uses that format", async (_what, info, shown) => {
     const { fixture, agent, agentId } = await withAgent();
     await reserve(fixture.port, agentId, [cpus(0.5, { role: "dev", reservation: { principal: "op" } })]);
     const stream = await subscribe(fixture.port, info);
@@ -78,7 +78,7 @@ describe("reservations", () => {
     agent.close();
   });
 
-  it("are made and used in one ACCEPT, in either format, and an operation with an id is told of", async () => {
+  it("can be made and used in one ACCEPT in either format, and an operation with an id gets a status update", async () => {
     const { fixture, agent, agentId } = await withAgent();
     const stream = await subscribe(fixture.port, REFINED);
     const { framework_id } = (await stream.next()).subscribed;
@@ -155,7 +155,7 @@ describe("reservations", () => {
     agent.close();
   });
 
-  it("in a form that is no list of resources are refused", async () => {
+  it("are rejected if the form has no list of resources", async () => {
     const { fixture, agent, agentId } = await withAgent();
     const post = (resources: string) =>
       ask(fixture.port, {

@@ -1,4 +1,4 @@
-// The operator's event streams: what comes first, who is closed, and reads that cannot be confirmed.
+// The operator event stream, and reads whose leadership cannot be confirmed.
 import { describe, expect, it } from "vitest";
 import { ask, call, RecordStream, subscribe } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
@@ -14,8 +14,8 @@ function operator(port: number, accept = "application/json"): Promise<RecordStre
   });
 }
 
-describe("an operator's stream", () => {
-  it("begins with the state, then tells of agents and frameworks", async () => {
+describe("the operator event stream", () => {
+  it("starts with the state, followed by agent and framework events", async () => {
     const { port, clock } = await startApi();
     const stream = await operator(port);
     const first = await stream.next();
@@ -44,7 +44,7 @@ describe("an operator's stream", () => {
     stream.close();
   });
 
-  it("tells everyone the same bytes, each in the format that was asked for", async () => {
+  it("sends the same bytes to all subscribers of a format", async () => {
     const { port } = await startApi();
     const streams = await Promise.all([
       operator(port),
@@ -63,7 +63,7 @@ describe("an operator's stream", () => {
     framework.close();
   });
 
-  it("of the oldest is closed when there is one too many", async () => {
+  it("disconnects the oldest subscriber at the limit", async () => {
     const { port } = await startApi({ operatorStreamsMax: 2 });
     const oldest = await operator(port);
     await oldest.next();
@@ -76,7 +76,7 @@ describe("an operator's stream", () => {
     third.close();
   });
 
-  it("ends when the master leads no more", async () => {
+  it("ends when the master loses leadership", async () => {
     const { master, port } = await startApi();
     const stream = await operator(port);
     await stream.next();
@@ -87,7 +87,7 @@ describe("an operator's stream", () => {
 
 describe("a read", () => {
   it.each(["GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_TASKS", "GET_MASTER", "GET_ROLES", "SUBSCRIBE"])(
-    "%s is not answered by a master that cannot confirm that it leads",
+    "with %s is not served by a master that cannot confirm its leadership",
     async (type) => {
       const { master, port } = await startApi();
       master.confirmRead = async () => {
@@ -99,7 +99,7 @@ describe("a read", () => {
     },
   );
 
-  it("of /state neither; and jsonp wraps what is answered", async () => {
+  it("of /state requires confirmed leadership too, and supports jsonp", async () => {
     const { master, port } = await startApi({}, undefined, { allowJsonp: true });
     const wrapped = await ask(port, { path: "/state?jsonp=cb" });
     expect(wrapped.headers["content-type"]).toBe("text/javascript");
@@ -111,7 +111,7 @@ describe("a read", () => {
     expect((await ask(port, { path: "/state" })).status).toBe(503);
   });
 
-  it("of agents shows what they can do, as Mesos' agents do but for resource providers", async () => {
+  it("of agents lists Mesos' capabilities except resource providers", async () => {
     const { port } = await startApi();
     const agent = new FakeAgent(port);
     agent.register();
@@ -127,11 +127,11 @@ describe("a read", () => {
   });
 });
 
-describe("a refusal that rests on the state", () => {
+describe("a rejection that depends on the state", () => {
   it.each([
     ["/api/v1", { type: "TEARDOWN", teardown: { framework_id: { value: "nobody" } } }],
     ["/api/v1/scheduler", { type: "REVIVE", framework_id: { value: "nobody" } }],
-  ])("at %s is not given by a master that cannot confirm that it leads", async (path, body) => {
+  ])("at %s is not sent by a master that cannot confirm its leadership", async (path, body) => {
     const { master, port } = await startApi();
     expect((await call(port, path, body)).status).toBe(400);
     master.confirmRead = async () => {
@@ -143,7 +143,7 @@ describe("a refusal that rests on the state", () => {
   });
 });
 
-it("closing the api ends every stream and connection", async () => {
+it("closing the API ends every stream and connection", async () => {
   const { api, port } = await startApi();
   const framework = await subscribe(port, { user: "root", name: "x" });
   const watcher = await operator(port);

@@ -1,4 +1,4 @@
-// What a master passes on for its pages, against far ends that this test serves itself.
+// The web UI's proxy, against upstream servers that the test runs itself.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -30,7 +30,7 @@ async function farEnd(handle: Handle = echo): Promise<{ readonly port: number; r
   const came: string[] = [];
   const server = createServer(async (request, response) => {
     came.push(`${request.method} ${request.url}`);
-    // What a page types has no end by itself.
+    // Terminal input is a stream that does not end by itself.
     const isStream = request.headers["content-type"] === "application/recordio";
     handle(request, response, isStream ? "" : Buffer.concat(await request.toArray()).toString());
   });
@@ -39,7 +39,7 @@ async function farEnd(handle: Handle = echo): Promise<{ readonly port: number; r
   return { port: (server.address() as AddressInfo).port, came };
 }
 
-/** A master whose leader, and whose one agent, is the far end. */
+/** Starts a master whose leader and only agent are both the upstream server. */
 async function masterBefore(far: { readonly port: number }, gate: Gate = OPEN_GATE) {
   const { port, master } = await startApi({}, undefined, {
     memberApiAddress: () => `127.0.0.1:${far.port}`,
@@ -60,7 +60,7 @@ function said({ text }: Answer) {
   return JSON.parse(text) as { method: string; url: string; headers: Record<string, string>; body: string };
 }
 
-it("asks an agent as the caller would, and gives its answer as something that no page acts on", async () => {
+it("forwards a request to an agent and sandboxes the response", async () => {
   const { pass, agentId, port } = await masterBefore(await farEnd());
   const body = '{"type":"READ_FILE","read_file":{"path":"/x","offset":0}}';
   const headers = {
@@ -81,7 +81,7 @@ it("asks an agent as the caller would, and gives its answer as something that no
   );
 });
 
-it("shows an agent a ticket of the leader, not by what its caller is known", async () => {
+it("sends an agent a ticket from the leader instead of the client's credential", async () => {
   const far = await farEnd((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
     else response.end(JSON.stringify({ token: `for ${body}, of ${request.headers.authorization}` }));
@@ -97,7 +97,7 @@ it("shows an agent a ticket of the leader, not by what its caller is known", asy
   expect(far.came.filter((each) => each.startsWith("POST"))).toEqual(["POST /tepui/v1/tickets"]);
 });
 
-it("asks for another ticket after a leader that died while it gave one", async () => {
+it("requests a new ticket after the leader crashed while issuing one", async () => {
   let asked = 0;
   const far = await farEnd((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") return echo(request, response, body);
@@ -112,7 +112,7 @@ it("asks for another ticket after a leader that died while it gave one", async (
   expect(said(await ask()).headers.authorization).toBe("Bearer whole");
 });
 
-it("shows a caller's secret to no framework that only calls itself by the services' name", async () => {
+it("does not forward credentials to a framework that only claims the services' name", async () => {
   const far = await farEnd();
   let caller = "kim";
   const gate = { ...OPEN_GATE, identify: () => ok({ name: caller }) };
@@ -127,7 +127,7 @@ it("shows a caller's secret to no framework that only calls itself by the servic
   expect(said(await ask()).headers.authorization).toBe("Basic a2ltOng=");
 });
 
-it("vouches for a caller whom only a certificate names, while it leads", async () => {
+it("issues a token for a certificate-authenticated client while it is the leader", async () => {
   const far = await farEnd((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
     else response.end(JSON.stringify({ token: `for ${request.headers.authorization}` }));
@@ -145,10 +145,13 @@ it("vouches for a caller whom only a certificate names, while it leads", async (
   const { headers } = said(await pass(`agents/${agentId}/files/download`));
   expect(headers.authorization).toBe(`Bearer for ${one?.authorization}`);
   master.lose(asId("m2"));
-  expect(await pass("leader/tasks")).toMatchObject({ status: 403, text: expect.stringContaining("leading") });
+  expect(await pass("leader/tasks")).toMatchObject({
+    status: 403,
+    text: expect.stringContaining("only the leader"),
+  });
 });
 
-it("passes on nothing that is not on the lists, and to nobody whom the cluster does not know", async () => {
+it("proxies only allowlisted requests, and only to upstreams that the cluster knows", async () => {
   const far = await farEnd();
   const { pass, agentId } = await masterBefore(far);
   const call = (type: string) => ({ method: "POST", body: JSON.stringify({ type }) });
@@ -170,7 +173,7 @@ it("passes on nothing that is not on the lists, and to nobody whom the cluster d
   expect(far.came).toEqual([]);
 });
 
-it("asks the leader, and says so when there is none or it leads no more", async () => {
+it("proxies to the leader, and reports a missing or deposed leader", async () => {
   const far = await farEnd((_, response) => void response.writeHead(307, { Location: "//127.0.0.1" }).end());
   const { pass, master } = await masterBefore(far);
   expect(await pass("leader/tasks?limit=1")).toMatchObject({
@@ -182,7 +185,7 @@ it("asks the leader, and says so when there is none or it leads no more", async 
   expect((await pass("leader/tasks")).status).toBe(503);
 });
 
-it("says which far end cannot be reached", async () => {
+it("names an unreachable upstream in the error", async () => {
   const far = await farEnd((request) => void request.socket.destroy());
   const { pass, agentId } = await masterBefore(far);
   const { status, text } = await pass(`agents/${agentId}/files/download`);
@@ -192,7 +195,7 @@ it("says which far end cannot be reached", async () => {
 it.each([
   ["the command that it has launched", "LAUNCH_NESTED_CONTAINER_SESSION"],
   ["a task's own terminal", "ATTACH_CONTAINER_OUTPUT"],
-])("joins a page with %s, until one of them ends", async (_, type) => {
+])("connects a browser to %s until either side closes", async (_, type) => {
   const outputs: ServerResponse[] = [];
   const typed: Buffer[] = [];
   const far = await farEnd((request, response, body) => {
@@ -232,7 +235,7 @@ it.each([
   await once(other, "close");
 });
 
-it("joins nobody who does not know a session's name", async () => {
+it("rejects a join with an unknown session id", async () => {
   const { port } = await masterBefore(await farEnd());
   const page = new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/x`);
   await once(page, "error");

@@ -1,10 +1,10 @@
-// For which of its wishes a framework's ACCEPT needs a permission.
+// The permissions that the operations of an ACCEPT require.
 import { expect, test } from "vitest";
 import { permittedAccept } from "../../../src/api/scheduler/permitted.ts";
 import type { Need } from "../../../src/contract/permissions.ts";
 import type { OfferOperation } from "../../../src/contract/types.ts";
 
-/** @param kind as which the command has the operation */
+/** @param kind the operation's kind in the command */
 function neededFor(kind: string, operation: OfferOperation): readonly Need[] {
   const asked: Need[] = [];
   const accept = { kind: "accept", operations: [{ kind, invalid: null, tasks: [] }] } as never;
@@ -23,7 +23,7 @@ function reservedBy(principal: string) {
   return { ...cpus, reservations: [{ type: "DYNAMIC", role: "eng", principal }] } as const;
 }
 
-test("an operation needs what its type says, whatever else it names", () => {
+test("authorizes an operation by its type and ignores its other payloads", () => {
   const operation: OfferOperation = {
     type: "UNRESERVE",
     reserve: { resources: [reservedBy("web")] },
@@ -34,14 +34,14 @@ test("an operation needs what its type says, whatever else it names", () => {
   ]);
 });
 
-test("to reserve what is free takes nothing from anybody", () => {
+test("reserving free resources requires no permission to unreserve", () => {
   const operation: OfferOperation = { type: "RESERVE", reserve: { resources: [reservedBy("web")] } };
   expect(neededFor("convert", operation)).toEqual([
     { permission: "reserve_resources", subject: { role: "eng", principal: "web" } },
   ]);
 });
 
-test("the tasks of a group run as their executor does, unless they say otherwise", () => {
+test("the tasks of a group run as their executor's user unless they set their own", () => {
   const task = { name: "t", task_id: { value: "t" }, agent_id: { value: "a" } };
   const executor = { executor_id: { value: "e" }, command: { value: "run", user: "root" } };
   const operation: OfferOperation = {

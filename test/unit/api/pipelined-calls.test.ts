@@ -1,4 +1,4 @@
-// Calls sent on one connection without waiting for the answers before, as Mesos' own scheduler library sends them.
+// HTTP pipelining, which Mesos' own scheduler library uses.
 import { connect } from "node:net";
 import { expect, it } from "vitest";
 import { subscribe } from "./support/client.ts";
@@ -6,7 +6,7 @@ import { startApi } from "./support/fixture.ts";
 
 const CALLS = 64;
 
-/** @returns the status of each answer, in the order in which they come */
+/** @returns the status of each response, in order of arrival */
 function statusesOf(port: number, requests: readonly string[]): Promise<readonly number[]> {
   return new Promise((resolve, reject) => {
     let answers = "";
@@ -22,7 +22,7 @@ function statusesOf(port: number, requests: readonly string[]): Promise<readonly
   });
 }
 
-it("are carried out and answered in their order, and a refused one in between refuses nothing else", async () => {
+it("executes pipelined calls and responds in order, and a rejected call does not affect the others", async () => {
   const fixture = await startApi();
   const stream = await subscribe(fixture.port, {
     user: "root",

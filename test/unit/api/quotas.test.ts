@@ -1,4 +1,4 @@
-// Quotas over the api: what the recordings do not show.
+// Quotas over the API: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
 import { ask, call } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
@@ -29,7 +29,7 @@ async function status(port: number) {
 const cpus = (value: number) => ({ name: "cpus", type: "SCALAR", scalar: { value } });
 
 describe("quotas", () => {
-  it("are listed by role, and the same under /quota", async () => {
+  it("are listed by role, and identically under /quota", async () => {
     const { port } = await startApi();
     expect(await update(port, [config("web", { mem: 0 }), config("dev", { cpus: 1.23456 })])).toMatchObject({
       status: 200,
@@ -46,7 +46,7 @@ describe("quotas", () => {
     expect(JSON.parse((await ask(port, { path: "/master/quota" })).text)).toEqual(shown);
   });
 
-  it("that were emptied stay on record, those that were removed do not", async () => {
+  it("stay listed when emptied, but not when removed", async () => {
     const { port } = await startApi();
     await update(port, [config("dev", { cpus: 1 }), config("web", { cpus: 1 })]);
     await update(port, [{ role: "dev" }]);
@@ -57,7 +57,7 @@ describe("quotas", () => {
     expect(await status(port)).toEqual({ infos: [{ role: "dev" }], configs: [{ role: "dev" }] });
   });
 
-  it("that cannot be are refused, and none of the call is set", async () => {
+  it("that are invalid fail the whole call", async () => {
     const { port } = await startApi();
     const refused = async (...configs: readonly object[]) => {
       const answer = await update(port, [config("ok", { cpus: 1 }), ...configs]);
@@ -85,7 +85,7 @@ describe("quotas", () => {
     expect(await status(port)).toEqual({});
   });
 
-  it("beyond the cluster's capacity are a 400 in UPDATE_QUOTA and a 409 in SET_QUOTA, unless forced", async () => {
+  it("above the cluster's capacity get a 400 from UPDATE_QUOTA and a 409 from SET_QUOTA, unless forced", async () => {
     const { port } = await startApi();
     expect(await update(port, [config("dev", {}, { cpus: 1 })])).toMatchObject({
       status: 400,
@@ -102,7 +102,7 @@ describe("quotas", () => {
     });
   });
 
-  it("of the old form name scalars, each once, and nothing else", async () => {
+  it("in the deprecated format accept only distinct scalars", async () => {
     const { port } = await startApi();
     const refused = async (request: object) => {
       const answer = await set(port, request);
@@ -123,7 +123,7 @@ describe("quotas", () => {
     expect(await refused({ role: "dev", guarantee: [cpus(1)], force: true })).toContain("already has quota");
   });
 
-  it("of nested roles are removed by their whole path", async () => {
+  it("of nested roles are removed by their full path", async () => {
     const { port } = await startApi();
     await update(port, [config("a/b", { cpus: 1 })]);
     expect((await ask(port, { method: "DELETE", path: "/master/quota/a/b?x=1" })).status).toBe(200);
@@ -135,7 +135,7 @@ describe("quotas", () => {
     expect((await ask(port, { method: "DELETE", path: "/quota" })).status).toBe(400);
   });
 
-  it("over /quota take GET, POST and DELETE, of the leader", async () => {
+  it("at /quota support GET, POST and DELETE on the leader", async () => {
     const { port, master } = await startApi();
     const body = JSON.stringify({ role: "old", guarantee: [cpus(1)], force: true });
     expect((await ask(port, { method: "POST", path: "/quota", headers: JSON_TYPE, body })).status).toBe(200);
@@ -148,7 +148,7 @@ describe("quotas", () => {
     expect((await ask(port, { path: "/quota" })).headers.location).toBe("//127.0.0.2:5050/quota");
   });
 
-  it("stand in /roles beside what is consumed, and make a role known", async () => {
+  it("appear in /roles with their consumption, and make a role known", async () => {
     const { port } = await startApi();
     await update(port, [config("ops/night", { cpus: 2 }, { cpus: 1 })], true);
     const { roles } = JSON.parse((await ask(port, { path: "/roles" })).text);

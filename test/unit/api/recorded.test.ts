@@ -1,5 +1,5 @@
-// The recorded exchanges against the api in front of a LocalMaster and a scripted agent: quick, and without processes.
-// test/conformance/recorded does the same with a real cluster.
+// Replays the recorded exchanges against the API with a LocalMaster and a scripted agent, which is fast and starts no
+// processes. test/conformance/recorded replays them against a real cluster.
 import { recordedExchanges } from "../../conformance/recorded/suite.ts";
 import { startLocalTarget } from "./support/local-target.ts";
 

@@ -1,4 +1,4 @@
-// Domains on the wire and who is offered agents of other regions, over real sockets.
+// Fault domains in the API, and offers from remote regions, over real sockets.
 import { describe, expect, it } from "vitest";
 import type { AgentInfo } from "../../../src/contract/types.ts";
 import { ask, call, type Json, RecordStream } from "./support/client.ts";
@@ -41,7 +41,7 @@ async function offered(stream: RecordStream): Promise<Json[]> {
 }
 
 describe("a framework", () => {
-  it("sees the master's domain and, if it is region-aware, agents of other regions with theirs", async () => {
+  it("sees the master's domain and, if it is region-aware, remote agents with their domains", async () => {
     const fixture = await startApi();
     await register(fixture, { hostname: "far", domain: FAR });
     await register(fixture, { hostname: "near", domain: OWN });
@@ -54,7 +54,7 @@ describe("a framework", () => {
 });
 
 describe("an operator", () => {
-  it("sees the domains of master and agents, in the v1 API and in the endpoints before it", async () => {
+  it("sees the domains of the master and agents in the v1 API and the legacy endpoints", async () => {
     const fixture = await startApi();
     await register(fixture, { hostname: "far", domain: FAR });
     const v1 = async (type: string) => JSON.parse((await call(fixture.port, "/api/v1", { type })).text);
@@ -65,7 +65,7 @@ describe("an operator", () => {
   });
 });
 
-it("an agent with a domain, when the master has none, is sent away and not told to end its tasks", async () => {
+it("an agent with a domain is rejected by a master without one, but keeps its tasks", async () => {
   const fixture = await startApi();
   fixture.master.domain = undefined;
   fixture.master.win();

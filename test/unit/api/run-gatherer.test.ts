@@ -1,4 +1,4 @@
-// Which tasks go to an agent in one frame.
+// Batching of task launches into frames for an agent.
 import { describe, expect, it } from "vitest";
 import type { RunMessage } from "../../../src/api/agents/messages.ts";
 import { RunGatherer } from "../../../src/api/agents/run-gatherer.ts";
@@ -21,13 +21,13 @@ function gathered(tasksMax: number): { readonly frames: ToAgent[]; readonly runs
   return { frames, runs: new RunGatherer(tasksMax, (frame) => frames.push(frame)) };
 }
 
-/** `["run-tasks", 2]` or `["run", 1]`, and so on. */
+/** Returns each frame's kind and task count, such as `["run-tasks", 2]`. */
 function sizes(frames: readonly ToAgent[]): readonly (readonly [string, number])[] {
   return frames.map((frame) => [frame.kind, frame.kind === "run-tasks" ? frame.tasks.length : 1]);
 }
 
-describe("tasks that an agent is to run", () => {
-  it("go in one frame at the end of the turn, in their order, with the framework's id and the role", async () => {
+describe("task launches", () => {
+  it("are sent in one frame at the end of the tick, in order, with the framework id and role", async () => {
     const { frames, runs } = gathered(10);
     const [a, b] = [run("a"), run("b")];
     for (const each of [a, b]) runs.add(each);
@@ -37,7 +37,7 @@ describe("tasks that an agent is to run", () => {
     expect(frames).toEqual([{ kind: "run-tasks", framework, role: "dev", tasks: [a.task, b.task] }]);
   });
 
-  it("part where framework, role or what the agent takes at once end", () => {
+  it("are split by framework, by role and at the agent's batch size", () => {
     const { frames, runs } = gathered(2);
     for (const id of ["a", "b", "c"]) runs.add(run(id));
     runs.add(run("d", { role: asId<RoleName>("ads") }));
@@ -51,7 +51,7 @@ describe("tasks that an agent is to run", () => {
     ]);
   });
 
-  it("are no larger together than a frame may be", () => {
+  it("are split so that no frame exceeds the size limit", () => {
     const { frames, runs } = gathered(100);
     const large = run("x".repeat(255));
     const count = Math.ceil(RUN_TASKS_BYTES_MAX / String(large.task).length);
@@ -65,7 +65,7 @@ describe("tasks that an agent is to run", () => {
     }
   });
 
-  it("go one by one, decoded and with the role, to an agent that does not take more", () => {
+  it("are sent individually, decoded and with their role, to an agent without batch support", () => {
     const { frames, runs } = gathered(0);
     runs.add(run("a"));
     expect(frames).toMatchObject([
@@ -77,7 +77,7 @@ describe("tasks that an agent is to run", () => {
     ]);
   });
 
-  it("go alone with a custom executor, after those that were before", () => {
+  it("with a custom executor are sent individually, after earlier launches", () => {
     const { frames, runs } = gathered(10);
     runs.add(run("a"));
     runs.add(run("b", { task: { name: "b", executor: {} } }));

@@ -1,4 +1,4 @@
-// The life of a framework over real sockets: SUBSCRIBE, OFFERS, ACCEPT, UPDATE, ACKNOWLEDGE, and the end.
+// The lifecycle of a framework over real sockets: SUBSCRIBE, OFFERS, ACCEPT, UPDATE, ACKNOWLEDGE and disconnection.
 import { describe, expect, it } from "vitest";
 import { call, type Json, type RecordStream, subscribe } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
@@ -52,7 +52,7 @@ function launch(offerId: string, agentId: string, taskId: string) {
 }
 
 describe("a framework", () => {
-  it("subscribes, is offered an agent, launches a task and hears of it", async () => {
+  it("subscribes, gets an offer, launches a task and receives its updates", async () => {
     const fixture = await startApi();
     const { agent, agentId } = await registeredAgent(fixture);
     const stream = await subscribe(fixture.port, INFO);
@@ -127,7 +127,7 @@ describe("a framework", () => {
     stream.close();
   });
 
-  it("that subscribes again ends its old stream with an ERROR", async () => {
+  it("that resubscribes has its old stream ended with an ERROR", async () => {
     const fixture = await startApi();
     const first = await subscribe(fixture.port, INFO);
     const id = (await first.nextOf("SUBSCRIBED")).subscribed.framework_id;
@@ -144,7 +144,7 @@ describe("a framework", () => {
     second.close();
   });
 
-  it("that goes is told to the cluster, with the stream's id", async () => {
+  it("that disconnects is reported to the cluster with its stream id", async () => {
     const fixture = await startApi();
     const stream = await subscribe(fixture.port, INFO);
     const frameworkId = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
@@ -156,7 +156,7 @@ describe("a framework", () => {
     expect(state?.connection.kind).toBe("disconnected");
   });
 
-  it("whose stream ends by its own TEARDOWN is not told as gone", async () => {
+  it("is not reported as disconnected when its own TEARDOWN ends the stream", async () => {
     const fixture = await startApi();
     const stream = await subscribe(fixture.port, INFO);
     const frameworkId = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
@@ -167,7 +167,7 @@ describe("a framework", () => {
     expect([after.status, after.text]).toEqual([400, "Framework cannot be found"]);
   });
 
-  it("loses its stream, and the agent is redirected, when the master leads no more", async () => {
+  it("loses its stream, and the agent is redirected, when the master loses leadership", async () => {
     const fixture = await startApi();
     const { agent } = await registeredAgent(fixture);
     const stream = await subscribe(fixture.port, INFO);

@@ -1,4 +1,5 @@
-// Many open pages ask the same: the reader is asked once, and nobody is given what is older than what they have heard of.
+// Identical queries from web UI clients share one history request, and no client gets a response older than the index
+// that it names.
 import { expect, test } from "vitest";
 import { SharedAnswers } from "../../../src/api/ui/shared-answers.ts";
 
@@ -14,7 +15,7 @@ function reader() {
   return { now, shared };
 }
 
-test("the same question is answered once for all who have heard of the same, in the same bytes", async () => {
+test("runs a query once and shares its bytes among clients at the same index", async () => {
   const { now, shared } = reader();
   const replies = await Promise.all(Array.from({ length: 50 }, () => shared.to(ROLES, "7")));
   expect(now.asked).toBe(1);
@@ -23,7 +24,7 @@ test("the same question is answered once for all who have heard of the same, in 
   expect(now.asked).toBe(2);
 });
 
-test("who has heard of more, or says nothing, gets a new answer", async () => {
+test("runs the query again for a client with a newer index or none", async () => {
   const { now, shared } = reader();
   await shared.to(ROLES, "7");
   now.index = 8;
@@ -33,7 +34,7 @@ test("who has heard of more, or says nothing, gets a new answer", async () => {
   expect(now.asked).toBe(7);
 });
 
-test("a failure is nobody else's answer", async () => {
+test("does not cache errors", async () => {
   const { now, shared } = reader();
   now.status = 503;
   expect((await shared.to(ROLES, "7")).status).toBe(503);
@@ -41,7 +42,7 @@ test("a failure is nobody else's answer", async () => {
   expect((await shared.to(ROLES, "7")).status).toBe(200);
 });
 
-test("a question is given up when the last of those who wait for it has gone", () => {
+test("aborts a query when its last waiting client disconnects", () => {
   const overs: (AbortSignal | undefined)[] = [];
   const ask = (_question: unknown, over?: AbortSignal) => new Promise<never>(() => overs.push(over));
   const shared = new SharedAnswers({ asOf: () => 7, follow: () => () => undefined, ask });

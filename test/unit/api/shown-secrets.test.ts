@@ -1,4 +1,4 @@
-// Whoever may look at the cluster or its log sees that tasks have secrets, and none of them.
+// Views of the cluster and its log show that tasks have secrets, but never their values.
 import { expect, test } from "vitest";
 import { executorInfoOf } from "../../../src/agents/views/executor-info.ts";
 import { taskOf } from "../../../src/agents/views/tasks.ts";
@@ -40,11 +40,11 @@ test.each([
     () => executorInfoOf({ executor: { executor_id: { value: "e" }, command, container } } as never, []),
   ],
   ["an event in JSON", () => JSON.parse(JSON.stringify({ ...ids, wire: encodedTaskInfo(info) }, plainJson))],
-  ["one with an executor", () => JSON.parse(JSON.stringify({ ...ids, wire: info }, plainJson))],
+  ["an event with an executor", () => JSON.parse(JSON.stringify({ ...ids, wire: info }, plainJson))],
 ])("%s", (_, show) => {
   const text = JSON.stringify(show());
   expect(text).toContain('"secret":{"type":"VALUE"');
-  // As base64, and as the numbers that JSON makes of bytes.
+  // Checks both base64 and JSON's array of numbers.
   expect(text).not.toContain(Buffer.from("open sesame").toString("base64"));
   expect(text).not.toMatch(/111,("1":)?112,/);
 });

@@ -1,4 +1,4 @@
-// Whoever may look at the cluster sees which files executors have, and none of the secrets that their addresses hold.
+// Views of executors show their URIs without embedded credentials.
 import { expect, test } from "vitest";
 import { executorView } from "../../../src/api/operator/views.ts";
 import { asId } from "../../../src/kernel/ids.ts";

@@ -1,4 +1,4 @@
-// A client that does not read is dropped, told to the cluster, and costs nobody else anything.
+// A client that stops reading is disconnected and reported to the cluster, without affecting other clients.
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { expect, it } from "vitest";
@@ -28,7 +28,7 @@ function flood({ master }: Fixture, frameworkId: FrameworkId, times: number): vo
   for (let i = 0; i < times; i++) master.effect({ to: "framework", frameworkId, event });
 }
 
-it("a framework that does not read is disconnected, another one is not", async () => {
+it("disconnects a framework that stops reading, and no other", async () => {
   const fixture = await startApi({ streamUnsentBytesMax: 1024 * 1024 });
   const slow = await subscribe(fixture.port, INFO);
   const slowId = (await slow.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
@@ -47,7 +47,7 @@ it("a framework that does not read is disconnected, another one is not", async (
   slow.close();
 });
 
-it("the state that a stream begins with may be larger than what its reader may be behind", async () => {
+it("a stream's initial state may exceed the limit of unsent bytes", async () => {
   const fixture = await startApi({ streamUnsentBytesMax: 10_000 });
   const framework = await subscribe(fixture.port, { user: "root", name: "x".repeat(1_000_000) });
   await framework.next();
@@ -63,7 +63,7 @@ it("the state that a stream begins with may be larger than what its reader may b
   stream.close();
 });
 
-it("what a framework has asked for by RECONCILE may be longer than what its reader may be behind", async () => {
+it("the response to RECONCILE may exceed the limit of unsent bytes", async () => {
   const fixture = await startApi({ streamUnsentBytesMax: 10_000 });
   const framework = await subscribe(fixture.port, INFO);
   const frameworkId = (await framework.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
@@ -88,7 +88,7 @@ it("what a framework has asked for by RECONCILE may be longer than what its read
   framework.close();
 });
 
-it("all readers together have one bound: who has read nothing for the longest time goes first, with a word", async () => {
+it("at the shared limit, the client stalled longest is disconnected first and a warning is logged", async () => {
   const fixture = await startApi({ streamUnsentBytesMax: 1 << 30, allUnsentBytesMax: 1024 * 1024 });
   const [slow, later, quick] = [
     await subscribe(fixture.port, INFO),
@@ -107,12 +107,12 @@ it("all readers together have one bound: who has read nothing for the longest ti
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
   expect([slowId, laterId, quickId].map((id) => isGone(fixture, id))).toEqual([true, false, false]);
-  const word = fixture.traced.find(({ event }) => event.startsWith("reader cut off"));
-  expect(word?.facts).toMatchObject({ what: "framework's stream" });
+  const word = fixture.traced.find(({ event }) => event.startsWith("disconnected the slowest reader"));
+  expect(word?.facts).toMatchObject({ what: "scheduler event stream" });
   for (const each of [slow, later, quick]) each.close();
 });
 
-it("a long answer waits in pieces for a slow reader, and arrives whole", async () => {
+it("a long response is streamed to a slow client and arrives complete", async () => {
   const fixture = await startApi();
   const info = { user: "root", name: "x".repeat(1_000_000) };
   const frameworks = await Promise.all(Array.from({ length: 8 }, () => subscribe(fixture.port, info)));

@@ -1,4 +1,4 @@
-// Stores over HTTP: whose they are, who sees secrets, and what is wrong with a change.
+// The store API: ownership, access to secrets, watches and validation errors.
 import { createHash } from "node:crypto";
 import { expect, test, vi } from "vitest";
 import { readAcls } from "../../../src/access/acls.ts";
@@ -50,7 +50,7 @@ function storeOf(name: string, { port }: Fixture): Store {
   });
 }
 
-test("each principal has its own stores, and nobody else sees their secrets", async () => {
+test("each principal has its own stores, and only the owner sees their secrets", async () => {
   const fixture = await startClosed();
   const web = storeOf("web", fixture);
   await web.change({ put: { host: "db1", password: { value: "sesame", secret: true } } });
@@ -74,7 +74,7 @@ test("each principal has its own stores, and nobody else sees their secrets", as
   ).not.toContain("sesame");
 });
 
-test("a watch begins with what there is, goes on where another one ended, and says when it cannot", async () => {
+test("a watch starts with a listing, resumes from a revision, and indicates when it cannot resume", async () => {
   const fixture = await start();
   const store = storeOf("web", fixture);
   await store.change({ put: { "a/1": "x", b: "x" } });
@@ -100,7 +100,7 @@ test("a watch begins with what there is, goes on where another one ended, and sa
   expect(await next(later)).toMatchObject({ kind: "listing", entries: [] });
 });
 
-test("a watch that began while its store went ends, for its reader to begin anew", async () => {
+test("a watch that starts while its store is removed ends, so that the client starts again", async () => {
   const fixture = await start();
   const { master, port } = fixture;
   await storeOf("web", fixture).change({ put: { a: "x" } });
@@ -115,10 +115,10 @@ test("a watch that began while its store went ends, for its reader to begin anew
 const WRONG: readonly (readonly [body: string, status: number, words: string])[] = [
   ["", 400, "JSON object"],
   ['{"puts": {}}', 400, '"puts"'],
-  ['{"put": {"a": {"b": 1}}}', 400, "Put JSON in as a text"],
-  ['{"put": {"a": "\\ud800"}}', 400, "text"],
-  ['{"put": {"": "x"}}', 400, "A key has 1 to"],
-  ['{"put": {"a": "x"}, "delete": ["a"]}', 400, "put and deleted"],
+  ['{"put": {"a": {"b": 1}}}', 400, "Serialize JSON values as strings"],
+  ['{"put": {"a": "\\ud800"}}', 400, "must be a string"],
+  ['{"put": {"": "x"}}', 400, "A key must have 1 to"],
+  ['{"put": {"a": "x"}, "delete": ["a"]}', 400, 'in both "put" and "delete"'],
   ['{"expect": {"a": -1}}', 400, "version"],
   ['{"put": {"a": {"value": "x", "secret": true}}}', 400, "--store-key"],
   [JSON.stringify({ put: { a: "x".repeat(1024 * 1024 + 1) } }), 413, "STORE_VALUE_CHARACTERS_MAX"],
@@ -129,18 +129,18 @@ const WRONG: readonly (readonly [body: string, status: number, words: string])[]
   ],
 ];
 
-test("a change that is wrong changes nothing and says what is", async () => {
+test("an invalid change is rejected with the reason and changes nothing", async () => {
   const { port, master } = await start();
   for (const [body, status, words] of WRONG) {
     const answer = await ask(port, { method: "POST", path: "/tepui/v1/stores/state", body });
     expect([answer.status, answer.text]).toEqual([status, expect.stringContaining(words)]);
   }
   const noName = await ask(port, { method: "POST", path: "/tepui/v1/stores", body: '{"put": {"a": "x"}}' });
-  expect(noName.text).toContain("Name the store");
+  expect(noName.text).toContain("Specify the store");
   expect(master.state().stores.all.size).toBe(0);
 });
 
-test("a secret can be read where it was put, with any of the keys, and with no other", () => {
+test("a secret decrypts only at its own location and with one of the configured keys", () => {
   const older = secretBoxOf(["another key of at least 32 characters"]);
   const sealed = older.seal("sesame", "state/password");
   expect(sealed).not.toBe(older.seal("sesame", "state/password"));

@@ -1,4 +1,4 @@
-// What a launch must not accept, because the agent could not do it: found before anything is launched.
+// Validation of launches and operations that an agent could not execute.
 import { expect, test } from "vitest";
 import { conversionOf } from "../../../src/api/convert/operations.ts";
 import { taskSpec } from "../../../src/api/convert/tasks.ts";
@@ -12,7 +12,7 @@ function faultOf(more: Partial<TaskInfo>): string | null {
   return taskSpec({ name: "t", ...ids, resources: [CPUS], ...more }, "*").invalid;
 }
 
-test("an id that is longer than the name of a folder may be, counted in bytes", () => {
+test("rejects an id with more bytes than a directory name allows", () => {
   expect(faultOf({ task_id: { value: "任".repeat(85) }, command })).toBe(null);
   expect(faultOf({ task_id: { value: "任".repeat(200) }, command })).toBe(
     "ID must not be greater than 255 bytes in UTF-8, it has 600",
@@ -20,7 +20,7 @@ test("an id that is longer than the name of a folder may be, counted in bytes", 
   expect(faultOf({ executor: { executor_id: { value: "é".repeat(128) }, command } })).toContain("255 bytes");
 });
 
-test("one number or item twice in one resource, as in Mesos", () => {
+test("rejects a duplicate number or item in one resource, as Mesos does", () => {
   const ports = (...range: { begin: number; end: number }[]): Resource[] => [
     CPUS,
     { name: "ports", type: "RANGES", ranges: { range } },
@@ -34,7 +34,7 @@ test("one number or item twice in one resource, as in Mesos", () => {
   expect(faultOf({ resources: [CPUS, disks] })).toBe("Resource 'disks' is invalid: duplicated elements");
 });
 
-test("a volume whose role or id cannot name a folder", () => {
+test("rejects a volume whose role or id cannot be a directory name", () => {
   const volume = (role: string, id: string) => {
     const disk = { persistence: { id }, volume: { mode: "RW" as const, container_path: "data" } };
     const resource: Resource = {
@@ -49,7 +49,7 @@ test("a volume whose role or id cannot name a folder", () => {
   expect(volume(`${"a".repeat(200)}/${"b".repeat(200)}`, "v")).toContain("ID_BYTES_MAX");
 });
 
-test("lengths of time below nothing, and limits below what is asked for", () => {
+test("rejects negative durations and limits below the request", () => {
   const seconds = (count: number) => ({ nanoseconds: BigInt(count) * 1_000_000_000n });
   const of = (more: Partial<TaskInfo>) => faultOf({ command, ...more });
   expect(of({ kill_policy: { grace_period: seconds(0) }, max_completion_time: seconds(1) })).toBe(null);
@@ -67,7 +67,7 @@ test("lengths of time below nothing, and limits below what is asked for", () => 
   expect(of({ limits: { mem: { value: 64 } } })).toContain("a request must also be specified");
 });
 
-test("a reservation for everybody is none, but one that is there can be undone", () => {
+test("rejects a reservation for the role *, but allows unreserving an existing one", () => {
   const resources: Resource[] = [{ ...CPUS, reservations: [{ role: "*", type: "DYNAMIC" }] }];
   const wire = { operationId: null, resources, source: undefined };
   expect(conversionOf({ type: "RESERVE", ...wire }, null).invalid).toContain("role '*' cannot be reserved");

@@ -1,4 +1,5 @@
-// Secrets on their way into the log and out to an agent: task groups, executors, key rotation and older masters.
+// Encryption of task secrets for the log and decryption for the agent: task groups, executors, key rotation and older
+// masters.
 import { expect, test } from "vitest";
 import { withResolvedSecrets } from "../../../src/api/task-secrets/resolve.ts";
 import { withSealedSecrets } from "../../../src/api/task-secrets/seal.ts";
@@ -66,12 +67,12 @@ test("a group's values are encrypted for the log and decrypted for the agent", (
   expect(valuesIn(delivered(logged(7)))).toEqual(CLEAR);
 });
 
-test("while an older master remains, values stay in the form that it can deliver", () => {
+test("values stay unencrypted while the cluster has an older master", () => {
   expect(valuesIn(logged(6))).toEqual(CLEAR);
   expect(valuesIn(delivered(logged(6)))).toEqual(CLEAR);
 });
 
-test("an executor stays equal to itself, also across an upgrade and a key rotation", () => {
+test("an executor's logged form stays the same across an upgrade and a key rotation", () => {
   const { executor } = logged(7);
   expect(logged(7).executor).toEqual(executor);
   expect(logged(7, BOX, EXECUTOR).executor).toEqual(EXECUTOR);
@@ -79,7 +80,7 @@ test("an executor stays equal to itself, also across an upgrade and a key rotati
   expect(logged(7, rotated, executor).executor).toEqual(executor);
 });
 
-test("with another key, or in another framework, the launch fails and carries no ciphertext", () => {
+test("with a different key or framework, the launch fails and carries no ciphertext", () => {
   const otherKey = secretBoxOf(["another key of at least 32 characters"]);
   for (const launch of [delivered(logged(7), otherKey), delivered(logged(7), BOX, asId("f2"))]) {
     expect(launch.secretError).toContain("--store-key");

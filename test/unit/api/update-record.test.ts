@@ -1,4 +1,4 @@
-// The UPDATE that is put together from a status' bytes says what the encoder would say.
+// An UPDATE record built directly from a status' bytes must match the encoder's output.
 
 import { expect, it } from "vitest";
 import { statusAfter, statusToWire } from "../../../src/api/convert/statuses.ts";
@@ -17,13 +17,13 @@ function held(status: TaskStatus) {
   return encodedStatusOf(status.state, null, 1, bytes, data ?? undefined);
 }
 
-/** As it is after a checkpoint. */
+/** Returns the status in the form that it has after a checkpoint. */
 function heldAsText(status: TaskStatus) {
   const inBytes = held(status);
   return { ...inBytes, wire: encodedOf(inBytes.wire as Uint8Array) };
 }
 
-it("has the status with its data, whatever their lengths", () => {
+it("contains the status and its data at any length", () => {
   fc.assert(
     fc.property(fc.nat(40_000), fc.nat(300), fc.boolean(), (dataBytes, textLength, hasData) => {
       const status: TaskStatus = {
@@ -46,11 +46,11 @@ it("has the status with its data, whatever their lengths", () => {
   );
 });
 
-it("is for encoded statuses only", () => {
+it("applies only to encoded statuses", () => {
   expect(updateRecord(statusOf("TASK_RUNNING", null, 1))).toBeNull();
 });
 
-it("a status of the master has health, checks and container of the one before (reconcile-explicit)", () => {
+it("a status from the master inherits health, checks and container from the previous one (reconcile-explicit)", () => {
   const before: TaskStatus = {
     task_id: { value: "t" },
     state: "TASK_RUNNING",

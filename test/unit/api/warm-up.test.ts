@@ -1,9 +1,9 @@
-// What a master practises is what it will do: every call launches its tasks, in either format.
+// The warm-up must exercise the real launch path, in both formats.
 import { expect, it } from "vitest";
 import { WARM_UP_TASKS_PER_CALL } from "../../../src/api/limits.ts";
 import { WarmUp } from "../../../src/api/warm-up.ts";
 
-it("each practised call launches all of its tasks", () => {
+it("each warm-up call launches all of its tasks", () => {
   const practice = new WarmUp();
   const launched = [1, 2, 3].map((round) => practice.launch(round));
   expect(launched).toEqual([1, 2, 3].map((calls) => calls * WARM_UP_TASKS_PER_CALL));

@@ -1,4 +1,4 @@
-// Weights over the api: what the recordings do not show.
+// Weights over the API: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
 import { parseInitialWeights } from "../../../src/host/initial-weights.ts";
 import { ask, call, subscribe } from "./support/client.ts";
@@ -20,7 +20,7 @@ async function weights(port: number) {
 }
 
 describe("weights", () => {
-  it("are counted in thousandths, and listed by role", async () => {
+  it("are rounded to thousandths and listed by role", async () => {
     const { port } = await startApi();
     expect(await update(port, { role: "web", weight: 1.23456 }, { role: " dev ", weight: 2 })).toMatchObject({
       status: 200,
@@ -32,19 +32,19 @@ describe("weights", () => {
     ]);
   });
 
-  it("in a body that is nested too deep are refused", async () => {
+  it("in a body that is nested too deeply are rejected", async () => {
     const { port } = await startApi();
     const { status, text } = await put(port, "[".repeat(100_000) + "]".repeat(100_000));
     expect([status, text.slice(-14)]).toEqual([400, ": syntax error"]);
   });
 
-  it("of a role that comes twice are the last one", async () => {
+  it("take the last value for a duplicate role", async () => {
     const { port } = await startApi();
     await put(port, '[{"role":"dev","weight":2},{"role":"dev","weight":3}]');
     expect(await weights(port)).toEqual([{ role: "dev", weight: 3 }]);
   });
 
-  it("that cannot be kept are refused, and none of the call is set", async () => {
+  it("that are invalid fail the whole call", async () => {
     const { port } = await startApi();
     const refused = async (weight: number) =>
       (await update(port, { role: "ok", weight: 1 }, { role: "dev", weight })).text;
@@ -56,7 +56,7 @@ describe("weights", () => {
     expect(await weights(port)).toEqual([]);
   });
 
-  it("in a body of another form are refused with what is wrong", async () => {
+  it("in a malformed body are rejected with the reason", async () => {
     const { port } = await startApi();
     expect((await put(port, "{")).text).toMatch(/^Failed to parse update weights request JSON '{': /);
     const shapeless = await put(port, '[{"role":"dev"}]');
@@ -64,14 +64,14 @@ describe("weights", () => {
     expect(shapeless.text).toMatch(/^Failed to convert weights JSON array to protobuf /);
   });
 
-  it("are not set by a method that Mesos does not know here", async () => {
+  it("cannot be set with a method that Mesos does not support here", async () => {
     const { port } = await startApi();
     const answer = await ask(port, { method: "POST", path: "/weights", headers: JSON_TYPE, body: "[]" });
     expect(answer).toMatchObject({ status: 405, headers: { allow: "GET, PUT" } });
     expect(answer.text).toContain("Expecting one of { 'GET', 'PUT' }, but received 'POST'.");
   });
 
-  it("are the leader's business", async () => {
+  it("are served only by the leader", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     expect((await put(port, "[]")).headers.location).toBe("//127.0.0.2:5050/master/weights");
@@ -80,7 +80,7 @@ describe("weights", () => {
 });
 
 describe("roles", () => {
-  it("are those that frameworks have or that were ever given a weight, and all above them", async () => {
+  it("include those with a framework or a weight, and their ancestors", async () => {
     const { port } = await startApi();
     const framework = await subscribe(port, {
       user: "root",

@@ -1,4 +1,4 @@
-// Each call, and each way of an agent and a task to end, is counted under the name that Mesos has for it.
+// Calls, agent removals and terminal task states are counted under Mesos' metric names.
 import { expect, it } from "vitest";
 import { ask, call, type Json, type RecordStream, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
@@ -57,7 +57,7 @@ async function withTasks(...taskIds: readonly string[]): Promise<Running> {
   return { fixture, agent, agentId, stream, send };
 }
 
-it("frameworks' calls", async () => {
+it("counts the calls of frameworks", async () => {
   const { fixture, agent, agentId, stream, send } = await withTasks("t1");
   const agent_id = { value: agentId };
   const executor_id = { value: "e" };
@@ -93,7 +93,7 @@ it("frameworks' calls", async () => {
   stream.close();
 });
 
-it("an agent that an operator takes out, that comes back in time, and that is gone for good with its tasks", async () => {
+it("counts an agent that is deactivated, reconnects in time, and is marked gone with its tasks", async () => {
   const { fixture, agent, agentId, stream } = await withTasks("t1", "t2");
   const order = async (type: string) => {
     const agent_id = { value: agentId };

@@ -1,4 +1,4 @@
-// What monitoring is told follows what happens: each number is read before and after somebody made it change.
+// Each metric is read before and after the action that should change it.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { ask, call, type Json, type RecordStream, subscribe } from "../support/client.ts";
@@ -44,7 +44,7 @@ function launch(offer: Json, taskId: string) {
   return { type: "ACCEPT", accept: { offer_ids: [offer.id], operations, filters: { refuse_seconds: 600 } } };
 }
 
-it("tells of agents, offers, tasks and frameworks as they come and go, in both forms", async () => {
+it("tracks agents, offers, tasks and frameworks in both formats", async () => {
   const fixture = await startApi();
   expect(await snapshot(fixture)).toMatchObject({ "master/elected": 1, "master/slaves_active": 0 });
   const agent = new FakeAgent(fixture.port);
@@ -140,7 +140,7 @@ it("tells of agents, offers, tasks and frameworks as they come and go, in both f
   });
 });
 
-it("tells of a quota beside what the role holds", async () => {
+it("reports a role's quota and its allocation", async () => {
   const fixture = await startApi();
   const limits = { cpus: { value: 3 } };
   const update_quota = {
@@ -160,7 +160,7 @@ it("tells of a quota beside what the role holds", async () => {
   expect(text).not.toContain('tepui_role_gpus{role="dev",kind="limit"}');
 });
 
-it("answers while another master leads, and while none does", async () => {
+it("is served by a follower, with or without a leader", async () => {
   const fixture = await startApi();
   for (const leader of ["m2", null]) {
     fixture.master.lose(leader as Parameters<typeof fixture.master.lose>[0]);
@@ -171,7 +171,7 @@ it("answers while another master leads, and while none does", async () => {
   }
 });
 
-it("takes any length of time for a timeout, and refuses what is none", async () => {
+it("accepts any duration as the timeout and rejects other values", async () => {
   const { port } = await startApi();
   for (const timeout of ["5secs", "100ms", "1.5mins"]) {
     expect((await ask(port, { path: `/metrics/snapshot?timeout=${timeout}` })).status).toBe(200);
@@ -183,7 +183,7 @@ it("takes any length of time for a timeout, and refuses what is none", async () 
   ]);
 });
 
-it("gives an operator's GET_METRICS the same values", async () => {
+it("returns the same values for GET_METRICS", async () => {
   const fixture = await startApi();
   const answer = await call(fixture.port, "/api/v1", { type: "GET_METRICS", get_metrics: {} });
   const { metrics } = JSON.parse(answer.text).get_metrics;
@@ -191,18 +191,18 @@ it("gives an operator's GET_METRICS the same values", async () => {
   expect(metrics.map(({ name }: Json) => name)).toEqual(Object.keys(await snapshot(fixture)));
 });
 
-/** What docs/monitoring.md names as left out. */
+/** The metrics that docs/monitoring.md lists as omitted. */
 const LEFT_OUT = [
   /^master\/operations\/|^master\/\w+_operation_status_updates?$|\/F\/operations/,
   /^frameworks\/|\/consumed$/,
   /\/F\/(calls\/(request|teardown)|events\/(error|heartbeat))$/,
   /\/source_slave\/|\/task_unknown$/,
   /^master\/(http_cache_hits|messages_update_slave)$|^allocator\/event_queue_dispatches$/,
-  // Of the log, which this master has not: test/system/monitoring/monitoring.test.ts reads them.
+  // LocalMaster has no log. The end-to-end monitoring test covers these.
   /^registrar\//,
 ];
 
-it("has each name that was recorded from Mesos, but for those that are said to be left out", async () => {
+it("has every metric recorded from Mesos, except those documented as omitted", async () => {
   const file = new URL("../../../recorded/legacy/metrics-snapshot.json", import.meta.url);
   const recorded = Object.keys(JSON.parse(readFileSync(file, "utf8")).response.body);
   const fixture = await startApi();
@@ -219,7 +219,7 @@ it("has each name that was recorded from Mesos, but for those that are said to b
   stream.close();
 });
 
-/** Without the names of frameworks and roles. */
+/** Replaces the names of frameworks and roles with placeholders. */
 function general(name: string): string {
   return name
     .replace(/^master\/frameworks\/[^/]+\/[^/]+/, "master/frameworks/F")

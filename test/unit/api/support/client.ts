@@ -1,10 +1,10 @@
-// A plain HTTP client that shows what came over the wire, and reads streams record by record.
+// A minimal HTTP client that exposes the raw response and reads streams record by record.
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { RecordDecoder } from "../../../../src/contract/record-io.ts";
 
 export interface Answer {
   readonly status: number;
-  /** Names as sent, in their order. */
+  /** The names as sent, in order. */
   readonly headerNames: readonly string[];
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: Buffer;
@@ -31,7 +31,9 @@ export function ask(port: number, asked: Asked): Promise<Answer> {
   });
 }
 
-/** Until the head of its answer, which may be a stream without an end; what was wrong is read whole. */
+/**
+ * Resolves when the response headers arrive, because the body may be an endless stream. Error bodies are read in full.
+ */
 export function askForHead(
   port: number,
   asked: Asked,
@@ -53,7 +55,7 @@ export function askForHead(
   });
 }
 
-/** POST of JSON to a v1 endpoint. */
+/** Posts JSON to a v1 endpoint. */
 export function call(
   port: number,
   path: string,
@@ -92,12 +94,12 @@ function answerOf(response: IncomingMessage, body: Buffer): Answer {
   };
 }
 
-/** A subscription: its head, and its records as they come. */
+/** A subscription's response headers and the records received so far. */
 export class RecordStream {
   readonly answer: Answer;
   readonly chunkSizes: number[] = [];
   readonly records: Buffer[] = [];
-  /** Set when the response has ended or broken. */
+  /** Set once the response has ended or the connection has broken. */
   ended: "in order" | "broken" | null = null;
   private readonly response: IncomingMessage;
   private readonly sent: ClientRequest;
@@ -130,7 +132,7 @@ export class RecordStream {
     });
   }
 
-  /** The next record; null once the stream has ended. */
+  /** Returns the next record, or null once the stream has ended. */
   async nextRecord(): Promise<Buffer | null> {
     while (this.taken >= this.records.length && this.ended === null) {
       await new Promise<void>((resolve) => this.waiters.push(resolve));
@@ -144,7 +146,7 @@ export class RecordStream {
     return JSON.parse(record.toString("utf8"));
   }
 
-  /** The next event of the type; those before it are passed over. */
+  /** Returns the next event of the given type, skipping others. */
   async nextOf(type: string): Promise<Json> {
     for (;;) {
       const event = await this.next();
@@ -199,7 +201,7 @@ export function subscribe(
   });
 }
 
-/** An operator's stream. */
+/** Subscribes to the operator event stream. */
 export function subscribeOperator(
   port: number,
   query = "",

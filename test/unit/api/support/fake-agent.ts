@@ -1,4 +1,4 @@
-// An agent that speaks the protocol over a real HTTP upgrade and does nothing by itself but answer pings.
+// A fake agent that speaks the agent protocol over a real HTTP upgrade. On its own it only responds to pings.
 import { unpack } from "msgpackr";
 import { packFrame } from "../../../../src/agents/frames.ts";
 import type { FromAgent, RegisterAgent, ToAgent } from "../../../../src/contract/agent-protocol.ts";

@@ -1,4 +1,4 @@
-// One api over a real socket in front of a LocalMaster, with a clock that the test moves.
+// Runs the API on a real socket in front of a LocalMaster, with a manual clock.
 import { afterEach } from "vitest";
 import { type Api, type ApiLimits, createApi } from "../../../../src/api/index.ts";
 import type { ApiOptions } from "../../../../src/api/types.ts";
@@ -12,7 +12,7 @@ export interface Fixture {
   readonly clock: ManualClock;
   readonly api: Api;
   readonly port: number;
-  /** Names of the lines traced so far. */
+  /** The log lines written so far. */
   readonly traced: { readonly event: string; readonly facts: Readonly<Record<string, unknown>> }[];
 }
 
@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const { api } of running.splice(0)) await api.close();
 });
 
-/** Started and leading; closed when the test ends. */
+/** Starts an API whose master is the leader. It is closed when the test ends. */
 export async function startApi(
   limits: Partial<ApiLimits> = {},
   clock: ManualClock = new ManualClock(),

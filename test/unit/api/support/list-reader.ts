@@ -1,4 +1,4 @@
-// The thread that builds lists, in this one: whatever goes from one side to the other is copied as between threads.
+// An in-process read replica. Data is copied between the two sides as it would be between threads.
 import { HandingOver, TakingOver } from "../../../../src/api/answers/handed-over.ts";
 import { Lists } from "../../../../src/api/answers/lists.ts";
 import { type ListQuestion, seriesOf } from "../../../../src/api/answers/questions.ts";
@@ -9,11 +9,11 @@ import type { Clock } from "../../../../src/kernel/ports.ts";
 import type { LocalMaster } from "./local-master.ts";
 
 export interface TestListReader extends ListReader {
-  /** With the entry that each answer had to know. */
+  /** Each query, with the log index that its response had to include. */
   readonly asked: (readonly [ListQuestion["kind"], number])[];
-  /** Of those who have subscribed. */
+  /** The feeds of all subscribers. */
   readonly feeds: Feed[];
-  /** Whether it can answer. */
+  /** Whether the replica responds. */
   isThere: boolean;
 }
 

@@ -1,5 +1,5 @@
-// A master of one member without log and consensus: the real decide and evolve, every command committed at once. It
-// keeps the commands that it was given, and can be told to lose or to win leadership.
+// A single-member master without a log or consensus. It runs the real decide and evolve and commits every command
+// immediately. It records the submitted commands, and tests can make it lose or win leadership.
 import {
   asId,
   asIndex,
@@ -43,7 +43,7 @@ export const OTHER = asId<MemberId>("m2");
 export const GROUP = asId<GroupId>("00112233445566778899aabbccddeeff");
 export const CLUSTER = asId<ClusterId>("11111111-2222-4333-8444-555555555555");
 
-/** The region in which the master is. */
+/** The master's fault domain. */
 export const DOMAIN = { region: "eu", zone: "eu-0" };
 
 const TRIGGERS: ReadonlySet<Command["kind"]> = new Set<Command["kind"]>([
@@ -57,23 +57,23 @@ const TRIGGERS: ReadonlySet<Command["kind"]> = new Set<Command["kind"]>([
 ]);
 
 export class LocalMaster implements Master {
-  /** In the order in which they came, its own left out. */
+  /** The submitted commands in order, without the master's own. */
   readonly commands: Command[] = [];
-  /** What the next submit answers instead of deciding. */
+  /** Overrides the outcome of the next submit. */
   nextOutcome: Outcome | null = null;
   readonly changes: MembershipChange[] = [];
-  /** What a change of the members answers instead of "done". */
+  /** Overrides the outcome of membership changes. */
   nextChange: MembersOutcome | null = null;
-  /** Whether a subscription, an agent or free resources lead to an allocation. */
+  /** Whether subscriptions, agent registrations and freed resources trigger an allocation. */
   allocates = true;
-  /** That of its next term; undefined for none. */
+  /** The fault domain for the master's next term, if any. */
   domain: FaultDomain | undefined = DOMAIN;
   private readonly clock: Clock;
   private readonly cluster: ClusterState = createClusterState();
   private readonly counted = new ClusterCounts(asIndex(0));
   private readonly watchers = new Set<(event: Event) => void>();
   private sink: EffectSink | null = null;
-  /** Told of every event right after it is applied. */
+  /** Called after each event is applied. */
   afterwards: (event: Event) => void = () => undefined;
   private leader: MemberId | null = null;
   private recovering = false;
@@ -111,7 +111,7 @@ export class LocalMaster implements Master {
     this.sink?.onNotLeading(leader);
   }
 
-  /** Elected, but without the whole log yet. */
+  /** Simulates a leader that has been elected but has not finished recovery. */
   recover(): void {
     this.lose(SELF);
     this.recovering = true;
@@ -140,7 +140,7 @@ export class LocalMaster implements Master {
     if (this.leader === SELF) this.carryOut({ kind: "expire" });
   }
 
-  /** As if an event had caused it. */
+  /** Delivers an effect as if an event had caused it. */
   effect(effect: Effect): void {
     this.sink?.deliver(effect);
   }

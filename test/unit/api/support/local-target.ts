@@ -1,5 +1,5 @@
-// A target for the recorded exchanges within this process: the api, a LocalMaster, and an agent that plays the tasks of
-// the recordings.
+// An in-process target for the recorded exchanges: the API, a LocalMaster, and an agent that simulates the recorded
+// tasks.
 
 import { createApi } from "../../../../src/api/index.ts";
 import type { ToAgent } from "../../../../src/contract/agent-protocol.ts";
@@ -20,7 +20,7 @@ import { listReader } from "./list-reader.ts";
 import { LocalMaster } from "./local-master.ts";
 import { ManualClock } from "./manual-clock.ts";
 
-/** Milliseconds between two steps of its clock, and how much faster than the real one it runs. */
+/** The interval at which the manual clock advances, and its speed relative to real time. */
 const TICK_MS = 10;
 const HASTE = 10;
 
@@ -36,7 +36,7 @@ export async function startLocalTarget(): Promise<Target> {
     advertised: { id: uuidFrom(random), host: "127.0.0.1", port: 0, version: "0.1.0" },
     memberApiAddress: () => null,
     flags: { port: "5050" },
-    // All lists go the way that those of a large cluster go.
+    // Serves all lists from the read replica, as in a large cluster.
     lists: listReader(() => master, clock),
     limits: { listsElsewhereObjectsMin: 0 },
     // Any file will do.
@@ -74,7 +74,7 @@ interface Update {
   readonly state: TaskState;
   readonly message?: string;
   readonly reason?: TaskStatusReason;
-  /** What the task's checks have come to. */
+  /** The results of the task's checks. */
   readonly checks?: Pick<TaskStatus, "healthy" | "check_status">;
 }
 
@@ -87,14 +87,14 @@ const CHECKED: Update = {
   checks: { healthy: true, check_status: { type: "COMMAND", command: { exit_code: 7 } } },
 };
 
-/** Runs no task, but says what an agent that did would say, one update after the other. */
+/** Runs no tasks, but sends the status updates that a real agent would, one at a time. */
 class PlayedAgent extends FakeAgent {
   private readonly random = seededRandom("played");
   private readonly pending = new Map<string, Update[]>();
   private readonly frameworks = new Map<string, string>();
-  /** Executors of tasks that are in a group. */
+  /** The executor id of each task in a task group. */
   private readonly pods = new Map<string, string>();
-  /** Tasks with a check by command: each of their updates says of what kind it is. */
+  /** Tasks with a command check. All of their updates carry the check's type. */
   private readonly checked = new Set<string>();
   private ownId = "";
 
@@ -104,7 +104,7 @@ class PlayedAgent extends FakeAgent {
     this.onFrame = (frame) => this.play(frame);
   }
 
-  /** Kills what runs, says so, and unregisters. */
+  /** Reports all tasks as killed and unregisters. */
   leave(): void {
     for (const taskId of this.frameworks.keys()) {
       this.pending.set(taskId, [KILLED]);
@@ -146,7 +146,7 @@ class PlayedAgent extends FakeAgent {
     this.report(taskId);
   }
 
-  /** With the last of its tasks. */
+  /** Reports the executor's exit when its last task has finished. */
   private endPod(taskId: string): void {
     const executorId = this.pods.get(taskId);
     if (executorId === undefined || (this.pending.get(taskId)?.length ?? 0) > 0) return;

@@ -1,4 +1,4 @@
-// A clock whose timers run when the test says so; its wall time moves with them.
+// A clock that advances, and fires its timers, only when the test calls `advance`.
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
 
@@ -20,7 +20,7 @@ export class ManualClock implements Clock {
     return { cancel: () => void this.timers.delete(timer) };
   }
 
-  /** Runs what is due in the order of its time. */
+  /** Advances the time and fires the due timers in order. */
   advance(ms: number): void {
     const end = this.now + ms;
     for (let due = this.nextDue(end); due !== undefined; due = this.nextDue(end)) {

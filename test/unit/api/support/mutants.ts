@@ -1,17 +1,17 @@
-// Requests with something wrong in them, made of real ones: a byte or a piece is changed, left out, put in or said twice. What
-// holds an address, a host or a port stays as it was, to the byte.
+// Mutates real requests by changing, deleting, inserting or repeating bytes. Addresses, hosts and ports are never
+// changed.
 
 import type { Random } from "../../../../src/kernel/ports.ts";
 import { below, pick } from "../../../../src/kernel/random.ts";
 import type { Asked } from "./client.ts";
 
-/** From and until, in characters. */
+/** Start and end offsets, in characters. */
 type Span = readonly [number, number];
 
 const PLACES = [
-  // A field that is called so, with its value.
+  // A field with an address-like name, and its value.
   /"[^"]*(host|addr|ip|port|url|uri|pid|domain|server|master|socket|begin|end|number)[^"]*"\s*:\s*("(\\.|[^"\\])*"|[-+.\w]+)/gi,
-  // A text or number that reads so, wherever it stands.
+  // An address-like value in any position.
   /[\w.+-]*:\/\/[^\s"]*|\d+(\.\d+){3}(:\d+)?|[\w.-]+:\d{2,5}\b/g,
 ];
 
@@ -41,7 +41,7 @@ function placesIn(text: string): readonly Span[] {
   );
 }
 
-/** One to three changes. */
+/** Applies one to three mutations. */
 function mutated(random: Random, text: string): string {
   let changed = text;
   for (let left = 1 + below(random, 3); left > 0; left--) changed = changedOnce(random, changed);
@@ -51,7 +51,7 @@ function mutated(random: Random, text: string): string {
 function changedOnce(random: Random, text: string): string {
   const from = below(random, text.length + 1);
   const until = Math.min(text.length, from + pick(random, [0, 1, 1, 2, 5, 20, 100]));
-  // What stands next to one keeps it apart from the rest.
+  // Adjacent characters are protected too, because they delimit the address.
   if (placesIn(text).some(([start, end]) => from <= end && until >= start)) return text;
   const [before, piece, after] = [text.slice(0, from), text.slice(from, until), text.slice(until)];
   switch (below(random, 5)) {
@@ -68,7 +68,7 @@ function changedOnce(random: Random, text: string): string {
   }
 }
 
-/** Whether there could be a place in a message in protobuf, where numbers do not say what they are. */
+/** Whether a protobuf message might contain an address. Its numeric fields cannot be recognized by name. */
 export function holdsPlaces(message: Uint8Array): boolean {
   return /\d\.\d|:\/\/|host|port|SUBSCRIBE|framework_info/i.test(Buffer.from(message).toString("latin1"));
 }
@@ -82,7 +82,7 @@ function mutatedBytes(random: Random, bytes: Uint8Array): Uint8Array {
   return changed;
 }
 
-/** The request with a body, a query or headers that are not as they should be. */
+/** Returns the request with a mutated body, query, header or method. */
 export function mutant(random: Random, asked: Asked): Asked {
   const { method = "GET", path = "/", headers = {}, body } = asked;
   const query = path.indexOf("?");
@@ -98,7 +98,7 @@ export function mutant(random: Random, asked: Asked): Asked {
   return { ...asked, path: `${route}?${printable(mutated(random, own === "" ? "limit=1&x=y" : own))}` };
 }
 
-/** What a client can send in a header and in a path. */
+/** Replaces the characters that a header or path cannot contain. */
 function printable(text: string): string {
   return text.replace(/[^!-~]/g, "~");
 }

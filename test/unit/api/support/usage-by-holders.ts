@@ -1,4 +1,4 @@
-// Who has what, by asking every task, executor and offer.
+// A reference implementation of resource usage that iterates over every task, executor and offer.
 import { isPlain } from "../../../../src/allocator/meta.ts";
 import { add, NO_RESOURCES, type Resources } from "../../../../src/allocator/resources.ts";
 import { isShared } from "../../../../src/allocator/shared.ts";
@@ -34,7 +34,7 @@ export function usageByHolders(state: ClusterState): UsageByHolders {
   return { agents, frameworks };
 }
 
-/** The custom executors of a framework, on whatever agent. */
+/** Yields a framework's custom executors on all agents. */
 function* executorsOf(framework: Framework): Iterable<Executor> {
   for (const executors of framework.executors.values()) yield* executors.values();
 }
@@ -59,7 +59,7 @@ function addTo(byRole: Map<RoleName, Resources>, role: RoleName, resources: Reso
   byRole.set(role, add(byRole.get(role) ?? NO_RESOURCES, resources));
 }
 
-/** Tells the first copy of what is shared on an agent from others in the same sum. */
+/** Counts each shared resource on an agent only once per sum. */
 class Copies {
   readonly #seen: Set<string> = new Set();
 
