@@ -1,4 +1,4 @@
-// All mutants, in the order of the bugs that they are, and the bugs that have no place in this design.
+// All mutants, sorted by bug number, and the bug variants that this design rules out.
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
@@ -21,30 +21,30 @@ export const IMPOSSIBLE: readonly Impossible[] = [
   },
   {
     bug: 8,
-    why: "By appends: a follower that trusts the commit index of an append too far is not seen to, since rejections step over whole terms and a new leader's first append carries its no-op, so that no append is accepted in front of another leader's suffix. The receiver's check has a test of its own (test/unit/raft/classic-bugs.test.ts).",
+    why: "Via appends: trusting an append's commit index too far is not observable. Rejections skip whole terms and a new leader's first append carries its no-op, so no append is accepted before another leader's suffix. The follower's check has a unit test (test/unit/raft/classic-bugs.test.ts).",
   },
   {
     bug: 11,
-    why: "A snapshot that comes late, for a log that has passed it, is turned away twice, by the core and by the lane that publishes snapshots: taking away one of the two changes nothing.",
+    why: "A stale snapshot is rejected twice, by the core and by the snapshot queue, so removing one check changes nothing.",
   },
   {
     bug: 14,
-    why: "Pre-votes against a living leader alone: who cannot hear the leader falls behind its log and gets no votes, and requests for votes are ignored while the leader is heard.",
+    why: "Granting pre-votes despite a live leader is harmless on its own: a member cut off from the leader falls behind and gets no votes, and leader stickiness ignores its vote requests.",
   },
   {
     bug: 15,
-    why: "A timeout that is drawn again at every tick is another distribution, narrower than the right one; it still ends split votes.",
+    why: "Randomizing the timeout at every tick narrows its distribution, but still resolves split votes.",
   },
   {
     bug: 19,
-    why: "One index and term with two contents: the process ends at its first failed write, and a member that was started again leads in a new term only.",
+    why: "An index and term cannot be reused: the process exits on its first failed write, and a restarted member can lead only in a new term.",
   },
   {
     bug: 22,
-    why: "A repeated ACCEPT: the offers that it names are gone from the state once it was taken, so there is nothing to be remembered that could be wrong.",
+    why: "A retried ACCEPT refers to offers that the first one removed, so there is no deduplication state to get wrong.",
   },
   {
     bug: 24,
-    why: "Writes that a leader takes after the order to stand has left: they are lost or committed like any other of a deposed leader, and their clients are told so.",
+    why: "Writes accepted after TimeoutNow was sent are lost or committed like any other write of a deposed leader, and clients get the correct outcome.",
   },
 ];

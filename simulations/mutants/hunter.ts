@@ -1,6 +1,8 @@
-// Runs one mutant in a process of its own: replaces its text as the modules are loaded, then runs seeds until a checker
-// fails or the time is over. Arguments: the mutant's id, or "none" for the source as it is, the world, the first seed,
-// ticks and the budget in seconds; `once` runs the first seed only. Prints one line of JSON.
+// Runs one mutant in its own process. It patches modules as they load, then runs seeds until a checker fails or the
+// time budget is spent. Prints one line of JSON.
+//
+// Arguments: the mutant's id ("none" for the unmodified source), the world, the first seed, the ticks, the budget in
+// seconds, and optionally `once` to run only the first seed.
 import { registerHooks } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,14 +10,14 @@ import type { CheckFailure } from "../checkers/check.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { type Edit, edited, type Mutant } from "./mutant.ts";
 
-/** What a hunt came to. */
+/** The result of a seed search. */
 export interface Hunt {
   readonly found: {
     readonly seed: number;
     readonly tick: number;
     readonly checker: string;
     readonly message: string;
-    /** What the checker adds, as text. */
+    /** The checker's details, as JSON. */
     readonly facts: string;
   } | null;
   readonly runs: number;
@@ -51,8 +53,8 @@ function applyOnLoad(edits: readonly Edit[]): void {
 type Run = (seed: string, ticks: number) => Promise<Ran | null>;
 
 /**
- * Imported only now, so that the edits are in what is loaded.
- * @returns what runs a seed, or passes it over
+ * Imports the world only now, so that its modules are patched.
+ * @returns a function that runs a seed, or returns null to skip it
  */
 async function worldOf(world: string, likely: Mutant["likely"]): Promise<Run> {
   if (world === "raft") {

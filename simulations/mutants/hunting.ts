@@ -1,18 +1,17 @@
-// Starts hunters and judges what they bring: a mutant has to be found, and by a seed under which the source as it is
-// passes.
+// Runs mutants in child processes. A mutant must be detected by a seed that passes on the unmodified source.
 import { spawn } from "node:child_process";
-import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Hunt } from "./hunter.ts";
 import type { Mutant } from "./mutant.ts";
 
 export type Outcome =
   | { readonly kind: "found"; readonly hunt: Hunt }
   | { readonly kind: "survived"; readonly hunt: Hunt }
-  /** The seed that found it fails without it too: what failed is no mutant. */
-  | { readonly kind: "guilty-without"; readonly hunt: Hunt; readonly without: Hunt }
+  /** The seed also fails on the unmodified source. */
+  | { readonly kind: "baseline-failure"; readonly hunt: Hunt; readonly without: Hunt }
   | { readonly kind: "broken"; readonly why: string };
 
-/** A hunter that has not ended so long after its budget never will. */
+/** A worker is killed this long after its budget expires. */
 const GRACE_MS = 60_000;
 
 /** @param budgetS seconds after which no further seed is tried */
@@ -26,12 +25,12 @@ export async function hunt(mutant: Mutant, budgetS: number): Promise<Outcome> {
   if (typeof without === "string") return { kind: "broken", why: without };
   return without.found === null
     ? { kind: "found", hunt: hunted }
-    : { kind: "guilty-without", hunt: hunted, without };
+    : { kind: "baseline-failure", hunt: hunted, without };
 }
 
-/** @returns what it found, or why it brought nothing */
+/** @returns the worker's result, or an error message */
 function runHunter(words: readonly string[], budgetS: number): Promise<Hunt | string> {
-  const script = join(import.meta.dirname, "hunter.ts");
+  const script = fileURLToPath(new URL("./hunter.ts", import.meta.url));
   const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", script, ...words], {
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -48,7 +47,7 @@ function runHunter(words: readonly string[], budgetS: number): Promise<Hunt | st
     child.on("close", (code, signal) => {
       clearTimeout(deadline);
       if (code === 0) resolve(JSON.parse(output) as Hunt);
-      else resolve(`the hunter ended with ${signal ?? code}: ${complaints.trim().slice(0, 2_000)}`);
+      else resolve(`the worker exited with ${signal ?? code}: ${complaints.trim().slice(0, 2_000)}`);
     });
   });
 }

@@ -1,5 +1,5 @@
-// `npm run sim:mutants`: shows that the simulations find each classic bug that is put in on purpose, and fails if one
-// survives or cannot be put in any more.
+// `npm run sim:mutants`: checks that the simulations detect each injected bug. Fails if a mutant survives or no longer
+// applies.
 import { parseArgs } from "node:util";
 import { BUGS } from "./bugs.ts";
 import { IMPOSSIBLE, MUTANTS } from "./catalogue.ts";
@@ -8,11 +8,11 @@ import { bugOf, type Mutant } from "./mutant.ts";
 
 const HELP = `Usage: npm run sim:mutants -- [options]
   --only N      mutants of bug N, or one mutant such as 2b; several with commas
-  --list        print the bugs, and their mutants or why they cannot be, without hunting
-  --jobs N      hunters at a time (default: 1)
+  --list        list the bugs and their mutants without running them
+  --jobs N      mutants to run in parallel (default: 1)
   --budget-s N  seconds for each mutant, after which no further seed is tried (default: 120)
-  --facts       print what the checkers add
-  --help        this`;
+  --facts       print the checkers' details
+  --help        show this help`;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -23,7 +23,7 @@ function list(mutants: readonly Mutant[]): number {
     print(`${bug.padEnd(4)} ${what}`);
     for (const mutant of mutants) if (String(bugOf(mutant)) === bug) printMutant(mutant);
     for (const impossible of IMPOSSIBLE) {
-      if (String(impossible.bug) === bug) print(`     cannot be: ${impossible.why}`);
+      if (String(impossible.bug) === bug) print(`     impossible: ${impossible.why}`);
     }
   }
   return 0;
@@ -41,11 +41,11 @@ function describe({ id, ticks }: Mutant, outcome: Outcome): string {
   if (found === null) return `${name} SURVIVED ${runs} seeds of ${ticks} ticks in ${seconds} s`;
   const facts = `seed ${found.seed}, tick ${found.tick}, ${found.checker}: ${found.message}`;
   const effort = `(${runs} seeds, ${spent} ticks, ${seconds} s)`;
-  const verdict = outcome.kind === "found" ? "found" : "NOT THE MUTANT'S: the source as it is fails too";
+  const verdict = outcome.kind === "found" ? "found" : "BASELINE FAILURE: the unmodified source fails too";
   return `${name} ${verdict} ${facts} ${effort}`;
 }
 
-/** @returns how many were not found as they should be */
+/** @returns the number of mutants that were not detected */
 async function huntAll(
   mutants: readonly Mutant[],
   { jobs, budgetS, facts }: { readonly jobs: number; readonly budgetS: number; readonly facts: boolean },

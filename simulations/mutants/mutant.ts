@@ -1,12 +1,12 @@
-// A mutant: the source with one classic bug put in on purpose, by replacing a little text as the source is loaded. No
-// file on the disk and no line of the production code knows of it.
+// A mutant injects one classic bug by replacing text while the source is loaded. No file is modified, and production
+// code has no hooks for it.
 import type { RaftWorldOptions } from "../raft-world/options.ts";
 import type { BugNumber } from "./bugs.ts";
 
 export interface Edit {
-  /** Under the repository's root. */
+  /** Relative to the repository root. */
   readonly file: string;
-  /** Has to be there exactly once; short, so that it survives other changes. */
+  /** Must occur exactly once. Keep it short, so that it survives unrelated changes. */
   readonly old: string;
   readonly new: string;
 }
@@ -14,26 +14,29 @@ export interface Edit {
 export interface Mutant {
   /** The number of the bug (bugs.ts) and a letter. */
   readonly id: string;
-  /** What it does wrong, and so why it is that bug. */
+  /** A description of the injected bug. */
   readonly why: string;
   readonly edits: readonly Edit[];
-  /** Which simulation finds it: members alone, or whole clusters. */
+  /** The simulation that detects it: Raft only, or a whole cluster. */
   readonly world: "raft" | "cluster";
-  /** Where to search: seeds whose options it does not fit are passed over, for they would hardly show the bug. */
+  /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
-  /** The first seed to try: one that found it when it was last looked for. */
+  /** The first seed to try. It detected the mutant when last updated. */
   readonly seed: number;
   /** Ticks of faults in each run. */
   readonly ticks: number;
 }
 
-/** A form of a bug that this design leaves no place for, or that shows nowhere outside of one member's memory. */
+/** A variant of a bug that this design rules out, or that has no observable effect. */
 export interface Impossible {
   readonly bug: BugNumber;
   readonly why: string;
 }
 
-/** The text with the edits made. @throws Error if an old text is not there exactly once */
+/**
+ * Returns the text with the edits applied.
+ * @throws Error if an old text does not occur exactly once
+ */
 export function edited(file: string, text: string, edits: readonly Edit[]): string {
   return edits.filter((edit) => edit.file === file).reduce(withEdit, text);
 }
@@ -41,7 +44,7 @@ export function edited(file: string, text: string, edits: readonly Edit[]): stri
 function withEdit(text: string, edit: Edit): string {
   const parts = text.split(edit.old);
   if (parts.length !== 2) {
-    throw new Error(`${edit.file} has ${parts.length - 1} times, not once: ${edit.old}`);
+    throw new Error(`${edit.file} contains this text ${parts.length - 1} times instead of once: ${edit.old}`);
   }
   return parts.join(edit.new);
 }
@@ -50,14 +53,17 @@ export function bugOf({ id }: Mutant): number {
   return Number.parseInt(id, 10);
 }
 
-/** Whether one of these faults comes every few seconds. @param everyMs mean times between them; undefined for never */
+/**
+ * True if any of these faults occurs every few seconds.
+ * @param everyMs mean intervals; undefined means never
+ */
 export function often(...everyMs: readonly (number | undefined)[]): boolean {
   return everyMs.some((mean) => mean !== undefined && mean <= 2_000);
 }
 
 /**
- * Where leaders are cut off, others are elected soon and have something committed before the old one steps down, and
- * clients of both read and write the same: there old leaders would be caught that answer with what they have.
+ * True for options that can expose a stale read: leaders get partitioned, a new leader commits before the old one steps
+ * down, and clients of both use the same keys.
  */
 export function showsStaleReads(options: RaftWorldOptions): boolean {
   const { atLeader, client, cutMs, disk, latencyUs, raft, faultEveryMs } = options;

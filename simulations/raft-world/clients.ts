@@ -1,5 +1,5 @@
-// Clients of the registers: each does one operation at a time on whichever member it believes to lead, and writes down
-// what it asked and was told. What is not answered in time may have happened or not, and is left so.
+// Register clients. Each runs one operation at a time against the presumed leader and records it in the history. An
+// operation that times out stays indeterminate.
 import type { MemberId } from "../../src/kernel/ids.ts";
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../src/kernel/random.ts";
@@ -19,15 +19,15 @@ export interface ClientParts {
   readonly options: ClientOptions;
   readonly members: readonly MemberMachine[];
   readonly history: RegisterHistory;
-  /** A number that no other write has. */
+  /** Returns a unique value to write. */
   nextValue(): number;
-  /** Part of the keys' names: with it they change now and then, so that no key's history grows long. */
+  /** A suffix that rotates the keys, so that no key's history grows long. */
   epoch(): number;
 }
 
 type Answer =
   | { readonly kind: "done"; readonly value: number | null }
-  /** It has not happened and will not happen. */
+  /** The operation definitely did not happen. */
   | { readonly kind: "refused"; readonly leader: MemberId | null };
 
 interface Asked {
@@ -38,12 +38,12 @@ interface Asked {
   open: boolean;
 }
 
-/** How often a client asks the member that it believes to lead, and not just any. */
+/** The probability of contacting the presumed leader instead of a random member. */
 const LOYALTY = 0.8;
 const RETRY_MS = { low: 5, high: 60 };
 
 export class RegisterClient {
-  /** Writes that were answered. */
+  /** Acknowledged writes. */
   written = 0;
   readonly #parts: ClientParts;
   readonly #life: Life;
@@ -85,7 +85,7 @@ export class RegisterClient {
     this.#travel(() => this.#arrive(machine, asked));
   }
 
-  /** At the member. What it says goes back at once or later; a dead one says nothing. */
+  /** Handles the request on the member. A dead member does not respond. */
   #arrive(machine: MemberMachine, asked: Asked): void {
     const { process } = machine;
     if (process === null) return;

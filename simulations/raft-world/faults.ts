@@ -1,5 +1,4 @@
-// What goes wrong in a world of members alone, when and for how long; then which majority is healed and what the others
-// are left in, and at last all is healed.
+// Fault injection for the Raft world: random faults first, then recovery of one majority, then recovery of everything.
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../src/kernel/random.ts";
 import type { MembershipChange } from "../../src/raft/index.ts";
@@ -21,19 +20,19 @@ export interface RaftFaultParts {
   readonly members: readonly MemberMachine[];
 }
 
-/** From an election to the blow that its winner gets. */
+/** The delay between an election and a fault on the new leader. */
 const COUP_MS: Range = { low: 0, high: 80 };
-/** From a transfer to the cut between the two. */
+/** The delay between a transfer and a partition between the two leaders. */
 const TRANSFER_CUT_MS: Range = { low: 0, high: 10 };
-/** From a vote to the blow that its giver gets, and how long that keeps it down. */
+/** The delay between a vote and a crash of the voter. SHORT_DOWN_MS is its downtime. */
 const STRIKE_MS: Range = { low: 0, high: 10 };
 const SHORT_DOWN_MS: Range = { low: 1, high: 60 };
 
-/** What a member outside the healed majority is left in. */
+/** The conditions in which a member outside the recovered majority can be left. */
 const CONDITIONS = ["down", "disk-hangs", "isolated", "deaf", "mute", "half-cut", "well"] as const;
 
 export class RaftFaults {
-  /** How often each has happened. */
+  /** The number of faults of each kind. */
   readonly counts = new Map<FaultKind, number>();
   readonly rollback: DiskRollback<MemberMachine>;
   readonly #parts: RaftFaultParts;
@@ -82,7 +81,7 @@ export class RaftFaults {
       this.rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
-  /** Strikes a new leader, now and then, while it has not yet settled in. */
+  /** Sometimes crashes or isolates a newly elected leader. */
   coup(machine: MemberMachine): void {
     const { random, options } = this.#parts;
     if (!this.#strikes(options.coups)) return;
@@ -94,7 +93,7 @@ export class RaftFaults {
     this.#later(COUP_MS, blow);
   }
 
-  /** Strikes a member that has voted, now and then, and lets it come back at once: it must remember. */
+  /** Sometimes crashes and quickly restarts a member that has just voted, to test that the vote is durable. */
   struck(machine: MemberMachine): void {
     if (!this.#strikes(this.#parts.options.struckVoters)) return;
     this.#later(STRIKE_MS, () => this.#end(machine, () => machine.kill(), SHORT_DOWN_MS));
@@ -104,7 +103,7 @@ export class RaftFaults {
     return this.#begun && this.#life.alive && chance(this.#parts.random, probability);
   }
 
-  /** No fault begins or ends from here on. The core is well; each other member is left as the seed says. */
+  /** Stops injecting faults and recovers the given majority. Each other member is left in a random condition. */
   healCore(core: ReadonlySet<MemberMachine>): void {
     const { network, members, random, trace } = this.#parts;
     this.#life.alive = false;
@@ -119,12 +118,12 @@ export class RaftFaults {
   healAll(): void {
     const { network, members, trace } = this.#parts;
     this.#life.alive = false;
-    trace.line("faults", "all is healed");
+    trace.line("faults", "all faults cleared");
     network.healAll();
     for (const machine of members) this.#mend(machine);
   }
 
-  /** A process that ended in another way than by a fault is started again. */
+  /** Restarts a process that exited on its own. */
   restart(machine: MemberMachine): void {
     const { loop, options, random } = this.#parts;
     const life = this.#life.alive ? this.#life : afterwards;
@@ -183,7 +182,7 @@ export class RaftFaults {
     if (machine.isUp) machine.stop(() => this.restart(machine));
   }
 
-  /** Now and then the old leader hears nothing of the new one that it has made. */
+  /** Sometimes also cuts the old leader off from the new one. */
   #transfer(): void {
     const { members, random } = this.#parts;
     const from = this.#one();
@@ -193,7 +192,7 @@ export class RaftFaults {
     this.#later(TRANSFER_CUT_MS, () => this.#cut(to, from));
   }
 
-  /** An operator asks a leader, or who believes to be one, for a change of the membership that makes sense to it. */
+  /** Requests a membership change from a member that considers itself the leader, valid for that member's view. */
   #change(kind: MembershipChange["kind"]): void {
     const { members, random, trace } = this.#parts;
     const leaders = members.filter(({ process }) => process?.node.status().role === "leader");
@@ -275,7 +274,7 @@ export class RaftFaults {
     trace.line("network", `cut ${from.name} to ${to.name}`);
     network.cut(from.name, to.name);
     this.#later(options.cutMs, () => {
-      trace.line("network", `mended ${from.name} to ${to.name}`);
+      trace.line("network", `restored ${from.name} to ${to.name}`);
       network.mend(from.name, to.name);
     });
   }
@@ -295,5 +294,5 @@ export class RaftFaults {
   }
 }
 
-/** For processes that end when faults are over. */
+/** Schedules restarts after the fault phase has ended. */
 const afterwards: Life = { name: "restart", alive: true };

@@ -1,5 +1,5 @@
-// A machine with one Raft member on it: the production's driver, log and storage over the virtual disk, network and
-// clocks, under a state machine of registers.
+// A machine that runs one Raft member: the production driver, log and storage on a virtual disk, network and clock,
+// with a register state machine.
 import { asId, asIndex, type LogIndex, type MemberId } from "../../src/kernel/ids.ts";
 import type { Clock, Random } from "../../src/kernel/ports.ts";
 import { openLog } from "../../src/log/index.ts";
@@ -17,9 +17,9 @@ const RAFT_PORT = 5070;
 export interface MemberParts extends Surroundings {
   readonly options: RaftWorldOptions;
   readonly log: RaftLog;
-  /** Runs a check in the name of a member: what it throws is a failure of the run. */
+  /** Runs a check. An exception fails the run. */
   guard(action: () => void): void;
-  /** A member has won an election. */
+  /** Called when a member wins an election. */
   leads(machine: MemberMachine): void;
 }
 
@@ -122,7 +122,7 @@ export function nameOf(i: number): string {
   return `m${i + 1}`;
 }
 
-/** Where the others reach the member of this name. */
+/** Returns the Raft address of the named member. */
 export function addressOf(name: string): string {
   return `${name}:${RAFT_PORT}`;
 }

@@ -1,16 +1,16 @@
-// From one seed to the parameters of a run of members alone: consensus and log without the cluster on top of them, so
-// that a run is short and its faults are many. Drawn by swarm testing, as in ../options.ts.
+// Derives the options of a Raft-only run from a seed, by swarm testing as in the cluster world. Without the cluster on
+// top, runs are short and can have many faults.
 import type { Random } from "../../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../../src/kernel/random.ts";
 import type { LogLimits } from "../../src/log/index.ts";
 import type { RaftTuning } from "../../src/raft/index.ts";
 import type { DiskFaults, Range } from "../../src/simulation/virtual/sim-disk.ts";
 
-/** Ticks of faults when nobody says: half a minute. */
+/** The default length of the fault phase: 30 seconds. */
 export const DEFAULT_TICKS = 3_000;
-/** Ticks in which a healed majority has to take writes again and come to a stable leader: forty seconds. */
+/** The deadline for a recovered majority to elect a stable leader and commit writes: 40 seconds. */
 const CORE_TICKS_MAX = 4_000;
-/** Ticks in which all members have to be equal once everything is healed. */
+/** The deadline for all members to converge once all faults are cleared. */
 const CONVERGENCE_TICKS_MAX = 6_000;
 
 export const FAULT_KINDS = [
@@ -43,7 +43,7 @@ export interface ClientOptions {
   readonly thinkMs: Range;
   readonly payloadBytes: Range;
   readonly timeoutMs: number;
-  /** How long a client's message is under way. Microseconds. */
+  /** The latency of a client's messages. */
   readonly latencyUs: Range;
 }
 
@@ -52,9 +52,9 @@ export interface RaftWorldOptions {
   readonly ticks: number;
   readonly coreTicks: number;
   readonly convergenceTicks: number;
-  /** Founders. */
+  /** The number of initial members. */
   readonly members: number;
-  /** Further machines, which join when they are added. */
+  /** Extra machines that can be added as members. */
   readonly spares: number;
   readonly client: ClientOptions;
   readonly latencyUs: Range;
@@ -62,25 +62,25 @@ export interface RaftWorldOptions {
   readonly clockDriftPpmMax: number;
   readonly clockOffsetMsMax: number;
   readonly disk: DiskFaults;
-  /** Mean time between two faults of a kind; kinds that are left out do not happen. Milliseconds. */
+  /** The mean interval between faults of each kind. Omitted kinds do not occur. */
   readonly faultEveryMs: Readonly<Partial<Record<FaultKind, number>>>;
-  /** How often a member that has become leader is struck at once, 0 to 1. */
+  /** The probability of a fault on a newly elected leader. */
   readonly coups: number;
-  /** How often a member is struck when its vote has just arrived, 0 to 1. */
+  /** The probability of crashing a member right after its vote arrives. */
   readonly struckVoters: number;
-  /** How often a fault that strikes one member strikes the leader, 0 to 1; besides chance. */
+  /** The probability that a single-member fault targets the leader instead of a random member. */
   readonly atLeader: number;
   readonly downMs: Range;
   readonly cutMs: Range;
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
-  /** Each member saves a snapshot whenever it has applied so many entries. */
+  /** The snapshot interval in entries. */
   readonly snapshotEvery: number;
-  /** Added to each snapshot, so that it goes in several pieces. */
+  /** Padding that makes a snapshot span several chunks. */
   readonly snapshotPadBytes: number;
 }
 
-/** Only where the members are known from outside can a majority be healed and the others be left as they are. */
+/** Recovering only a majority requires a membership that does not change. */
 export function hasFixedMembers({ spares, faultEveryMs }: RaftWorldOptions): boolean {
   return spares === 0 && !Object.keys(faultEveryMs).some((kind) => kind.startsWith("member-"));
 }
@@ -179,7 +179,7 @@ function swarmFaults(random: Random, rollback: Random): RaftWorldOptions["faultE
   const rates: Partial<Record<FaultKind, number>> = {};
   const changes = chance(random, 1 / 3) ? pick(random, [700, 2_000, 5_000]) : undefined;
   for (const kind of FAULT_KINDS) {
-    // Members that only go or only come are soon a membership that nothing changes any more.
+    // Enable all membership changes together. One kind alone would soon have nothing left to change.
     if (kind.startsWith("member-")) {
       if (changes !== undefined) rates[kind] = changes;
     } else if (kind === "disk-rolled-back") {
@@ -191,7 +191,7 @@ function swarmFaults(random: Random, rollback: Random): RaftWorldOptions["faultE
 
 function swarmRaft(random: Random, latencyUs: Range): Partial<RaftTuning> {
   const drawn = pick(random, [300, 300, 600]);
-  // Elections need timeouts well above the time that messages take, of which some take twenty times as long as most.
+  // The election timeout must be well above the message latency, whose tail is 20 times the typical value.
   const electionMinMs = latencyUs.high > 10_000 ? 1_500 : drawn;
   const tuning = {
     tickMs: pick(random, [10, 20]),
@@ -208,11 +208,11 @@ function swarmRaft(random: Random, latencyUs: Range): Partial<RaftTuning> {
   };
   // Unused draw. Removing it would change the options of every recorded seed.
   chance(random, 1 / 3);
-  // Where hardly anything is kept for those that lag, snapshots have to be sent.
+  // Retain nothing for lagging followers, which forces snapshot transfers.
   return tuning.trailingEntriesMax === 0 ? { ...tuning, laggardBytesMax: 0 } : tuning;
 }
 
-/** Segments so small that they follow each other, and little written ahead, which every start has to read. */
+/** Small segments, so that they roll over, and little preallocation, because every restart reads it. */
 function swarmLog(random: Random): Partial<LogLimits> {
   return {
     entryBytesMax: 16_384,

@@ -1,5 +1,5 @@
-// Runs of members alone: seeds old and new come right, the same seed is the same run, and the quick check of registers
-// agrees with the general search.
+// The Raft-only simulation: fixed and random seeds pass, runs are deterministic, and the fast register check agrees
+// with the general linearizability search.
 import { describe, expect, test } from "vitest";
 import { below, between, chance, seededRandom } from "../../src/kernel/random.ts";
 import { SEED } from "../../test/support/seeded.ts";
@@ -9,7 +9,7 @@ import { findDisorder } from "../checkers/register-zones.ts";
 import { raftSwarm } from "./options.ts";
 import { type RaftRunResult, RaftWorld } from "./world.ts";
 
-/** Seeds with many kinds of fault: changes of membership, slow disks, short segments, a disk rollback. */
+/** Seeds with many kinds of fault: membership changes, slow disks, short segments and a disk rollback. */
 const FIXED_SEEDS = ["2", "9", "24", "40", "75", "973"];
 const FURTHER_RUNS = 5;
 const TICKS = 1_500;
@@ -24,22 +24,25 @@ function explain(seed: string, { failure, tick }: RaftRunResult): string {
   return `${failure.checker}: ${failure.message} ${JSON.stringify(failure.facts)}, tick ${tick}\n${rerun}`;
 }
 
-describe("members alone", () => {
+describe("the Raft simulation", () => {
   const seeds = Array.from({ length: FURTHER_RUNS }, (_, i) => String(1_000 * SEED + i));
-  test.each([...FIXED_SEEDS, ...seeds])("seed %s comes right", async (seed) => {
+  test.each([...FIXED_SEEDS, ...seeds])("seed %s passes", async (seed) => {
     const result = await run(seed);
     expect(result.failure, explain(seed, result)).toBeNull();
     expect(result.counts.committed).toBeGreaterThan(0);
   });
 
-  test("two runs of a seed are the same to the last event", async () => {
+  test("two runs of a seed are identical", async () => {
     expect(await run("7")).toEqual(await run("7"));
   });
 });
 
 type Step = Operation<RegisterInput<number>, number | null>;
 
-/** Overlapping operations of a few clients on one register; what reads return is drawn, and is right now and then. */
+/**
+ * Generates overlapping operations on one register. Reads return random values, so only some histories are
+ * linearizable.
+ */
 function drawHistory(seed: number): readonly Step[] {
   const random = seededRandom(`history ${seed}`);
   let value = 0;
@@ -55,8 +58,8 @@ function drawHistory(seed: number): readonly Step[] {
   });
 }
 
-describe("the check of registers by spans", () => {
-  test("finds disorder exactly where the search finds no order", () => {
+describe("the fast register check", () => {
+  test("finds a violation exactly where the general search does", () => {
     let disorders = 0;
     for (let seed = 0; seed < 3_000; seed++) {
       const history = drawHistory(seed);

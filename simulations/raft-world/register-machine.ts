@@ -1,5 +1,5 @@
-// The replicated state machine of this world: named registers. It tells its observer the digest of all that it has
-// applied, so that any two members can be compared at any index.
+// A state machine of named registers. It reports a running digest, so that any two members can be compared at any
+// index.
 import type { LogIndex, Term } from "../../src/kernel/ids.ts";
 import { decodeMembership } from "../../src/master/membership-header.ts";
 import type { Entry, RoleStatus, SnapshotMeta, StateMachine } from "../../src/raft/index.ts";
@@ -11,7 +11,7 @@ export interface MachineObserver {
   roleChanged(status: RoleStatus): void;
 }
 
-/** What a client waits for: the entry with this index, if it is of this term. */
+/** A client waiting for the entry at an index. Its write succeeded if the entry has this term. */
 export interface Waiting {
   readonly term: Term;
   settle(applied: boolean): void;
@@ -26,7 +26,10 @@ interface Content {
 
 const utf8 = { encode: new TextEncoder(), decode: new TextDecoder() };
 
-/** A write as an entry's payload. @param pad further bytes that mean nothing */
+/**
+ * Encodes a write as an entry's payload.
+ * @param pad the number of padding bytes
+ */
 export function encodeWrite(key: string, value: number, pad: number): Uint8Array {
   return utf8.encode.encode(`${key} ${value} ${"x".repeat(pad)}`);
 }
@@ -39,13 +42,13 @@ export class RegisterMachine implements StateMachine {
   readonly #isOwn: (entry: Entry) => boolean;
   readonly #waiting = new Map<LogIndex, Waiting[]>();
 
-  /** @param isOwn true for entries that are Raft's own and mean nothing to the state machine */
+  /** @param isInternal true for Raft's internal entries, which the state machine skips */
   constructor(observer: MachineObserver, isOwn: (entry: Entry) => boolean) {
     this.#observer = observer;
     this.#isOwn = isOwn;
   }
 
-  /** Settled when an entry with this index is applied; never if a snapshot takes its place. */
+  /** Settles when the entry at this index is applied, and never if a snapshot covers it instead. */
   wait(index: LogIndex, waiting: Waiting): void {
     const others = this.#waiting.get(index);
     if (others === undefined) this.#waiting.set(index, [waiting]);
@@ -73,7 +76,7 @@ export class RegisterMachine implements StateMachine {
     this.#observer.roleChanged(status);
   }
 
-  /** All of the state, in pieces. */
+  /** Yields the whole state in chunks. */
   *snapshot(padBytes: number): Generator<Uint8Array> {
     const { index, digest } = this;
     const content: Content = { index, digest, values: [...this.values], pad: "p".repeat(padBytes) };
@@ -96,10 +99,10 @@ export class RegisterMachine implements StateMachine {
   }
 }
 
-/** So much of a payload says what is written; the rest is padding. */
+/** The prefix of a payload that identifies the write. The rest is padding. */
 const MEANING_BYTES = 32;
 
-/** FNV-1a over the digest before, the position and what is written. */
+/** FNV-1a over the previous digest, the entry's position and its payload prefix. */
 function mixed(digest: number, { index, term, payload }: Entry): number {
   let hash = Math.imul(Math.imul(digest ^ index, 0x01000193) ^ term, 0x01000193);
   for (const byte of payload.subarray(0, MEANING_BYTES)) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -1,12 +1,15 @@
-// A member's log, watched: what is handed to the disk is shown to a checker first.
+// Wraps a member's storage, so that a checker sees every write.
 import type { LogIndex } from "../../src/kernel/ids.ts";
 import type { AppendBatch, Entry, RaftStorage, Recovered, SnapshotMeta } from "../../src/raft/index.ts";
 
 export interface StorageWatcher {
-  /** Entries are handed to the disk. @param termBefore of the entry before them; null if it is not known */
+  /**
+   * Called before entries are written.
+   * @param termBefore the term of the preceding entry, or null if unknown
+   */
   written(entries: readonly Entry[], termBefore: number | null): void;
   durable(entries: readonly Entry[]): void;
-  /** The log goes on after a snapshot. */
+  /** The log was reset to a snapshot at this index. */
   covered(index: LogIndex): void;
 }
 

@@ -1,6 +1,6 @@
-// Raft members alone in one process under virtual time, with clients that read and write registers. Three phases: faults
-// on, where nothing may be lost; a majority healed while the others stay as they are, where writes must go on and the
-// leader must become stable; everything healed, where all members must become equal.
+// Simulates a Raft group with register clients, in one process and in virtual time. There are three phases. During
+// faults, no committed data may be lost. With only a majority recovered, the leader must become stable and commit
+// writes. With everything recovered, all members must converge.
 import { chance, pick, seededRandom } from "../../src/kernel/random.ts";
 import { DEFAULT_TUNING, ENTRY_OVERHEAD_BYTES } from "../../src/raft/limits.ts";
 import { EventLoop, type Life, type LoopWatcher } from "../../src/simulation/virtual/event-loop.ts";
@@ -24,7 +24,7 @@ export interface RaftRunResult {
   readonly failure: CheckFailure | null;
   /** Tick at which the run ended. */
   readonly tick: number;
-  /** Of everything that happened. */
+  /** A hash of the whole trace. */
   readonly hash: string;
   readonly events: number;
   readonly interrupted: boolean;
@@ -34,20 +34,20 @@ export interface RaftRunResult {
 const TICK_US = TICK_MS * 1_000;
 /** How often the clients' history is checked. */
 const HISTORY_TICKS = 1_000;
-/** How often it is looked whether a leader has been deposed. */
+/** How often to check that a leader without a quorum has stepped down. */
 const DEPOSED_TICKS = 10;
-/** Of the longest time that a leader may go on though no majority answers: clocks and ticks differ a little. */
+/** Slack on the check-quorum deadline, for clock drift and tick rounding. */
 const DEPOSED_MARGIN = 1.2;
-/** How often a healed world is looked at. */
+/** The polling interval after recovery. */
 const LOOK_TICKS = 20;
-/** For so long a healed majority has to keep one term. */
+/** How long a recovered majority must keep the same term. */
 const STABLE_TICKS = 500;
-/** So much it has to commit meanwhile, and still be committing at the end: the last entry is no older than this. */
+/** The entries that it must commit meanwhile. GROWTH_TICKS_MAX limits the age of the last commit. */
 const GROWTH_ENTRIES_MIN = 10;
 const GROWTH_TICKS_MAX = 150;
-/** Clients go on to other keys so often, so that no key's history grows long. */
+/** The interval at which clients rotate their keys. */
 const EPOCH_TICKS = 300;
-/** Of a frame, besides entries: kind, term, positions, a snapshot's membership. */
+/** The allowance for a frame's fields other than entries. */
 const FRAME_HEAD_BYTES = 4_096;
 
 export class RaftWorld {
@@ -111,7 +111,7 @@ export class RaftWorld {
     return Math.floor(this.loop.now / TICK_US);
   }
 
-  /** Ends the run soon; its result says that it was interrupted. */
+  /** Stops the run soon and marks its result as interrupted. */
   interrupt(): void {
     this.#verdict.interrupt();
   }
@@ -129,7 +129,7 @@ export class RaftWorld {
     return this.#result();
   }
 
-  /** No fault while the members found their cluster: that takes all of them. */
+  /** Bootstrap needs all initial members, so faults start only afterwards. */
   async #found(): Promise<void> {
     const random = seededRandom(`${this.options.seed} boot`);
     for (const machine of this.members) {
@@ -164,7 +164,7 @@ export class RaftWorld {
     });
   }
 
-  /** Writes go on being committed, and the term stays for a while. */
+  /** Checks that a recovered majority keeps committing in a stable term. */
   async #coreGoesOn(): Promise<void> {
     const core = this.#majority();
     this.#faults.healCore(core);
@@ -181,7 +181,7 @@ export class RaftWorld {
       const goesOn = grown.to - start.committed >= GROWTH_ENTRIES_MIN && at - grown.at <= GROWTH_TICKS_MAX;
       if (isStable && goesOn) return;
       if (at - start.tick >= this.options.coreTicks)
-        this.#failLiveness("a healed majority does not go on", { isStable, goesOn });
+        this.#failLiveness("a recovered majority makes no progress", { isStable, goesOn });
     }
   }
 
@@ -197,7 +197,7 @@ export class RaftWorld {
       await this.#runUntil(this.tick() + LOOK_TICKS);
       const why = this.#whyNotEqual();
       if (why === null) return;
-      if (this.tick() >= limit) this.#failLiveness("healed members do not become equal", { why });
+      if (this.tick() >= limit) this.#failLiveness("recovered members do not converge", { why });
     }
   }
 
@@ -206,7 +206,7 @@ export class RaftWorld {
     const leader = statuses.find(({ status }) => status?.ready === true)?.status;
     if (leader === undefined) return "no leader";
     const { voters, outgoing, learners } = leader.membership;
-    if (outgoing.length > 0) return "a change of membership is under way";
+    if (outgoing.length > 0) return "a membership change is in progress";
     for (const { id, status } of statuses) {
       if (!voters.includes(id) && !learners.includes(id)) continue;
       if (status?.applied !== leader.last || status.commit !== leader.last)
@@ -215,7 +215,7 @@ export class RaftWorld {
     return null;
   }
 
-  /** Half of the time without the leader, if there is one: a leader can do more harm than others. */
+  /** Picks a majority that excludes the leader half of the time, because a faulty leader can do the most harm. */
   #majority(): ReadonlySet<MemberMachine> {
     const random = seededRandom(`${this.options.seed} core`);
     // A member does not vote while its log is repaired, so the majority must do without it.
@@ -282,7 +282,7 @@ export class RaftWorld {
   }
 
   #endedByItself(machine: MemberMachine, reason: string): void {
-    this.trace.line(machine.name, `ended: ${reason}`);
+    this.trace.line(machine.name, `exited: ${reason}`);
     this.#verdict.guard(() => endedByItself(machine, reason));
     this.#faults.restart(machine);
   }
@@ -305,7 +305,7 @@ export class RaftWorld {
   }
 }
 
-/** The largest entry of a client, as Raft counts its bytes. */
+/** The accounted size of the largest client entry. */
 function entryBytesOf({ client }: RaftWorldOptions): number {
   return client.payloadBytes.high + 64 + ENTRY_OVERHEAD_BYTES;
 }

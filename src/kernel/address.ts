@@ -1,32 +1,31 @@
-// Addresses as people write them, and as they are stored and shown: one reader and one printer for IPv4, IPv6 and names.
-// Whether anybody answers there is for others to find out.
+// Parses and formats `host:port` addresses: IPv4, IPv6 and hostnames. Does not resolve names or check reachability.
 import { err, ok, type Result } from "./result.ts";
 
 export interface Address {
-  /** An IPv4 address, an IPv6 address without brackets, or a name; in lower case. */
+  /** An IPv4 address, an IPv6 address without brackets, or a hostname. Lowercase. */
   readonly host: string;
   readonly port: number;
 }
 
-/** Where each kind of process is reached unless something else is said. */
+/** The default port of each kind of process. */
 export const DEFAULT_PORTS = { api: 5050, agent: 5051, raft: 5052, services: 8080 } as const;
 
 const PORT_MAX = 65_535;
 const IPV6_GROUPS = 8;
-/** No name has these; most would change the meaning of a URL or of a list. */
+/** Characters that are invalid in a hostname. Most would change the meaning of a URL or a list. */
 const NOT_IN_NAMES = /[\s\p{Cc}"#%*,/:;<=>?@[\\\]^{|}]/u;
 
 /**
- * Reads `host:port`. Blanks around it, capitals, `http://` in front and a slash at the end do not matter. An IPv6 address
- * may stand without brackets: four or five digits at its end are the port then, as whoever writes `::1:5050` means it.
- * @param defaultPort of an address that names none; null where it has to name one
- * @returns what is wrong, in words for whoever wrote it
+ * Parses `host:port`, ignoring case, surrounding whitespace, an `http://` prefix and a trailing slash. An IPv6 address
+ * may omit the brackets: a final group of four or five digits is then the port, as in `::1:5050`.
+ * @param defaultPort used if the text has no port; null if the port is required
+ * @returns the address, or an error message for the user
  */
 export function readAddress(text: string, defaultPort: number | null): Result<Address, string> {
   const refused = (why: string) => err(`"${text}" is not an address of the form host:port: ${why}`);
   const [, scheme = "http", place = ""] =
     /^(?:(?:([a-z][a-z\d+.-]*):)?\/\/)?(.*?)\/?$/isu.exec(text.trim()) ?? [];
-  if (scheme.toLowerCase() !== "http") return refused(`only plain HTTP is spoken there, not ${scheme}`);
+  if (scheme.toLowerCase() !== "http") return refused(`only plain HTTP is supported, not ${scheme}`);
   const [hostText, portText] = parted(place);
   const host = readHost(hostText);
   if (!host.ok) return refused(host.error);
@@ -34,44 +33,48 @@ export function readAddress(text: string, defaultPort: number | null): Result<Ad
     return defaultPort === null ? refused("it has no port") : ok({ host: host.value, port: defaultPort });
   const port = Number(portText);
   if (!/^\d{1,5}$/.test(portText) || port > PORT_MAX)
-    return refused(`"${portText}" is no port from 0 to ${PORT_MAX}`);
+    return refused(`"${portText}" is not a port from 0 to ${PORT_MAX}`);
   return ok({ host: host.value, port });
 }
 
-/** `host:port` as it is stored, shown and put into URLs: IPv6 addresses in brackets. */
+/** The canonical `host:port` form, for storage, display and URLs. IPv6 addresses get brackets. */
 export function addressText({ host, port }: Address): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** An address that was stored or told by others, in the text that it has today; what cannot be read stays as it is. */
+/** Converts a stored or received address to the canonical form. Returns unparsable text unchanged. */
 export function addressAsShown(text: string): string {
   const address = readAddress(text, null);
   return address.ok ? addressText(address.value) : text;
 }
 
-/** A host alone: a name, an IPv4 address, or an IPv6 address with or without brackets. @returns it, or what is wrong */
+/** Parses a hostname, an IPv4 address, or an IPv6 address with or without brackets. A port is an error. */
 export function readHost(text: string): Result<string, string> {
   const given = text.trim().toLowerCase();
   const host = /^\[(.*)\]$/.exec(given)?.[1] ?? given;
-  if (host === "") return err("it names no host");
+  if (host === "") return err("the host is missing");
   if (host.includes("%"))
-    return err(`"${host}" holds for one network card only: give an address that all others know`);
+    return err(`"${host}" is scoped to one network interface: use an address that other hosts can reach`);
   const ipv6 = canonicalIpv6(host);
   if (ipv6 !== null) return ok(ipv6);
-  if (/^(\[.*\]|[^:]*):\d+$/.test(given)) return err(`"${given}" has a port, which does not belong here`);
-  if (host !== given || NOT_IN_NAMES.test(host)) return err(`"${given}" is no host's name or address`);
+  if (/^(\[.*\]|[^:]*):\d+$/.test(given)) return err(`"${given}" must not include a port`);
+  if (host !== given || NOT_IN_NAMES.test(host))
+    return err(`"${given}" is not a valid hostname or IP address`);
   return /^[\d.]+$/.test(host) && !isIpv4(host)
-    ? err(`"${host}" is no IPv4 address such as 10.0.0.1`)
+    ? err(`"${host}" is not a valid IPv4 address such as 10.0.0.1`)
     : ok(host);
 }
 
-/** Null for a name. @param host as `readHost` gives it */
+/**
+ * Returns null for a hostname.
+ * @param host as returned by `parseHost`
+ */
 export function ipVersionOf(host: string): 4 | 6 | null {
   if (host.includes(":")) return 6;
   return isIpv4(host) ? 4 : null;
 }
 
-/** Host and port as they are written; null for no port. */
+/** Splits without validating. The port is null if there is none. */
 function parted(place: string): readonly [string, string | null] {
   const colon = place.lastIndexOf(":");
   if (colon === -1 || place.endsWith("]") || place.includes("%")) return [place, null];
@@ -88,7 +91,7 @@ function isIpv4(text: string): boolean {
   );
 }
 
-/** The one text that RFC 5952 has for the address; null for what is no IPv6 address. */
+/** Returns the canonical form (RFC 5952), or null if the text is not an IPv6 address. */
 function canonicalIpv6(text: string): string | null {
   const halves = withoutDots(text)
     .split("::")
@@ -101,7 +104,7 @@ function canonicalIpv6(text: string): string | null {
   return shortened(groups.map((group) => Number.parseInt(group, 16).toString(16)).join(":"));
 }
 
-/** An IPv4 address at the end stands for two groups. */
+/** Converts a trailing IPv4 address to two hexadecimal groups. */
 function withoutDots(text: string): string {
   const last = text.slice(text.lastIndexOf(":") + 1);
   if (!text.includes(":") || !isIpv4(last)) return text;
@@ -110,7 +113,7 @@ function withoutDots(text: string): string {
   return text.slice(0, -last.length) + groups.join(":");
 }
 
-/** The longest run of zeros, the first of equal ones, becomes `::`. */
+/** Replaces the longest run of zero groups with `::`. The first run wins a tie. */
 function shortened(groups: string): string {
   const runs = groups.match(/\b0(:0)+\b/g) ?? [];
   const longest = runs.reduce((best, run) => (run.length > best.length ? run : best), "");

@@ -1,7 +1,7 @@
-// Programmer errors. An assertion stays on in production and ends the process: a state that cannot be is not to be
-// written to the log. What the outside world can cause (bad input, a closed socket) is a value, never an assertion.
+// Assertions for programmer errors. They stay enabled in production and terminate the process, so that an invalid state
+// never reaches the log. External failures (bad input, a closed socket) are returned as values instead.
 
-/** Thrown when something that cannot happen has happened; the host ends the process with its own exit code. */
+/** Thrown when an invariant is violated. The host exits with a dedicated exit code. */
 export class InvariantError extends Error {
   readonly facts: Readonly<Record<string, unknown>>;
 
@@ -12,7 +12,7 @@ export class InvariantError extends Error {
   }
 }
 
-/** Throws an InvariantError with the facts unless the condition holds. */
+/** Throws an InvariantError with the given details unless the condition holds. */
 export function assert(
   condition: boolean,
   message: string,
@@ -21,7 +21,7 @@ export function assert(
   if (!condition) throw new InvariantError(message, facts);
 }
 
-/** The value, or an InvariantError if it is undefined: for look-ups whose miss would be a bug. */
+/** Returns the value, or throws an InvariantError if it is undefined. For lookups that only a bug can make fail. */
 export function present<T>(
   value: T | undefined,
   message: string,
@@ -31,7 +31,7 @@ export function present<T>(
   return value;
 }
 
-/** Ends an exhaustive switch: does not compile while a case is missing. */
+/** The default case of an exhaustive switch. Fails to compile if a case is missing. */
 export function assertNever(value: never): never {
   throw new InvariantError("unexpected variant", { value });
 }

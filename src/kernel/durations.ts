@@ -1,20 +1,20 @@
-// How long something takes, each time it happens: counted in buckets for good, and the newest of them kept for quantiles.
-// Plain numbers, so that a thread can tell them to another.
+// A latency histogram: cumulative bucket counts, plus the most recent samples for quantiles. Its snapshot is plain data
+// that can be posted between threads.
 
-/** Upper bounds of the buckets, in seconds; what took longer is in one more. */
+/** Upper bounds of the buckets, in seconds. One extra bucket counts longer durations. */
 export const BUCKET_SECONDS: readonly number[] = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
-/** So many of the newest are kept. */
+/** The number of recent samples that are retained. */
 const RECENT_MAX = 1_000;
 
 export interface Measured {
-  /** How many are in each bucket alone. */
+  /** Samples per bucket, not cumulative. */
   readonly buckets: readonly number[];
   readonly sumMs: number;
   /** Milliseconds, in no particular order. */
   readonly recent: readonly number[];
-  /** Null before the first. */
+  /** Null until the first sample. */
   readonly lastMs: number | null;
 }
 

@@ -1,10 +1,10 @@
-// A message in its encoded form, for those who carry it and never read it. The bytes are the characters U+0000 to U+00FF
-// of a text, because V8 keeps a text in one piece in its heap: half the memory of an array of bytes of its own, and next
-// to nothing for the garbage collector to walk, where a cluster holds a million of them.
+// An opaque encoded message, stored as a string with one character (U+0000 to U+00FF) per byte. V8 stores such a string
+// as a single heap object, which takes half the memory of a byte array and little garbage collection time. A cluster
+// may hold a million of them.
 
 declare const encoded: unique symbol;
 
-/** Protobuf, a character for each byte. */
+/** Protobuf bytes, one character per byte. */
 export type EncodedMessage = string & { readonly [encoded]: true };
 
 /**
@@ -16,7 +16,7 @@ export type EncodedMessage = string & { readonly [encoded]: true };
  */
 export type StoredTaskInfo = EncodedMessage | { readonly [field: string]: unknown };
 
-/** A call takes so many arguments on every platform. */
+/** A number of call arguments that is safe on every platform. */
 const CHARACTERS_AT_ONCE = 8_192;
 
 export function encodedOf(bytes: Uint8Array): EncodedMessage {

@@ -1,7 +1,7 @@
-// A binary heap in a plain array: the item that comes before all others is at index 0. The same calls give the same array on
-// every machine, so that a heap may be part of replicated state.
+// A binary min-heap in a plain array. The same operations produce the same array on every machine, so a heap can be
+// part of the replicated state.
 
-/** Whether one item comes before another; a total order, but for items that may come in any. */
+/** Returns true if `a` sorts before `b`. Ties are allowed. */
 export type Order<Item> = (a: Item, b: Item) => boolean;
 
 export function heapPush<Item>(heap: Item[], item: Item, isBefore: Order<Item>): void {
@@ -17,7 +17,7 @@ export function heapPush<Item>(heap: Item[], item: Item, isBefore: Order<Item>):
   heap[at] = item;
 }
 
-/** Takes out the first item; undefined if there is none. */
+/** Removes and returns the minimum, or undefined if the heap is empty. */
 export function heapPop<Item>(heap: Item[], isBefore: Order<Item>): Item | undefined {
   const first = heap[0];
   const last = heap.pop();

@@ -1,9 +1,9 @@
-// What somebody meant who mistyped a word.
+// Suggests a correction for a mistyped word.
 
-/** More letters than these that are wrong, missing or too many make another word. */
+/** The largest edit distance that still counts as a typo. */
 const SLIPS_MAX = 2;
 
-/** The known word that is nearest, null if none is near. */
+/** Returns the closest known word, or null if none is close enough. */
 export function nearestOf(word: string, known: readonly string[]): string | null {
   const slips = known.map((each) => [slipsBetween(word, each), each] as const);
   const [fewest, nearest] = slips.reduce((best, one) => (one[0] < best[0] ? one : best), [
@@ -13,7 +13,7 @@ export function nearestOf(word: string, known: readonly string[]): string | null
   return fewest <= SLIPS_MAX && fewest < word.length / 2 ? nearest : null;
 }
 
-/** Levenshtein's distance. */
+/** Levenshtein distance. */
 function slipsBetween(one: string, other: string): number {
   let row = Array.from({ length: other.length + 1 }, (_, i) => i);
   for (const [i, letter] of [...one].entries()) {

@@ -1,10 +1,11 @@
-// Texts that live long. What is cut out of a longer text (an id out of a log entry) may keep all of that in memory.
+// In V8 a substring can keep its whole parent string alive, such as an id sliced from a log entry. Long-lived strings
+// are copied to avoid that.
 
-/** Shorter texts are copied when they are cut out (V8). */
+/** V8 copies substrings that are shorter than this. */
 const CUT_CHARACTERS_MIN = 13;
 const CHARACTERS_AT_ONCE = 8_192;
 
-/** The same text in memory of its own. */
+/** Returns an equal string that does not reference a parent string. */
 export function ownText<Text extends string>(text: Text): Text {
   if (text.length < CUT_CHARACTERS_MIN || text.length > CHARACTERS_AT_ONCE) return text;
   const codes: number[] = [];

@@ -1,5 +1,5 @@
-// The outside world, as the core sees it: types only. `src/host` has the real twins, `src/simulation` the virtual ones;
-// both pass the same conformance suites. Nothing in the core reaches time, randomness, disk or network but by these.
+// The interfaces through which the core accesses time, randomness, disk and network. `src/host` has the real
+// implementations and `src/testkit` the simulated ones. Both pass the same conformance suites.
 import type { Millis } from "./ids.ts";
 
 /** Time and timers. */
@@ -13,34 +13,34 @@ export interface Clock {
 }
 
 export interface Timer {
-  /** After this the action will not run. Harmless when it has run already. */
+  /** Prevents the action from running. Does nothing if it has already run. */
   cancel(): void;
 }
 
-/** A source of numbers: a seeded generator in simulations, the operating system's in production. */
+/** A random number source: seeded in simulations, provided by the operating system in production. */
 export interface Random {
   /** Uniform in [0, 2^32). */
   uint32(): number;
 }
 
 /**
- * A folder on a durable device. Paths are relative to it and use "/". An operation that fails rejects; a failed
- * `sync` leaves it unknown what is on the disk, so the caller must end the process (invariant 1 of the design).
+ * A directory on durable storage. Paths are relative to it and use "/". A failed operation rejects. After a failed
+ * `sync` the disk's contents are unknown, so the process must exit (design invariant 1).
  */
 export interface Disk {
-  /** Names in a folder, in no particular order; empty if the folder does not exist. */
+  /** Returns the entries of a directory in no particular order, or an empty list if it does not exist. */
   list(directory: string): Promise<readonly string[]>;
-  /** The whole file, or undefined if there is none. */
+  /** Returns the whole file, or undefined if it does not exist. */
   read(path: string): Promise<Uint8Array | undefined>;
-  /** Opens for reading and writing; creates an empty file if there is none. */
+  /** Opens a file for reading and writing, creating it if necessary. */
   open(path: string): Promise<DiskFile>;
   /** Replaces `to` atomically. Durable only after syncDirectory. */
   rename(from: string, to: string): Promise<void>;
   /** No error if there is no such file. */
   remove(path: string): Promise<void>;
-  /** Creates the folder and its parents, durably. The root is "". */
+  /** Durably creates the directory and its parents. The root is "". */
   makeDirectory(directory: string): Promise<void>;
-  /** Makes creations, renames and removals in the folder durable. */
+  /** Makes creations, renames and removals in the directory durable. */
   syncDirectory(directory: string): Promise<void>;
 }
 
@@ -51,65 +51,67 @@ export interface DiskFile {
   read(offset: number, length: number): Promise<Uint8Array>;
   write(offset: number, bytes: Uint8Array): Promise<void>;
   /**
-   * Writes and returns when these bytes are durable, and so is what is needed to find them: `write` and `sync` in one
-   * call of the system, where there is one. Says nothing of what other writes left unsynced.
+   * Combines `write` and `sync` in one system call, where the platform supports it. Makes these bytes and the metadata
+   * needed to read them durable, but not earlier unsynced writes.
    */
   writeDurably?(offset: number, bytes: Uint8Array): Promise<void>;
   truncate(size: number): Promise<void>;
-  /** Returns when all that was written is durable (fdatasync). */
+  /** Resolves when all writes are durable (fdatasync). */
   sync(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Connections that carry whole frames in order, or break. What was sent before a break may or may not arrive. */
+/**
+ * Provides connections that deliver whole frames in order. Frames sent shortly before a connection breaks may be lost.
+ */
 export interface Network {
-  /** Begins to connect. `handler.onClose` is called if it fails. Never throws. */
+  /** Starts connecting. Never throws: a failure is reported to `handler.onClose`. */
   dial(address: string, handler: ConnectionHandler): Connection;
   listen(address: string, accept: (connection: Connection) => ConnectionHandler): Promise<Listener>;
 }
 
 export interface Connection {
-  /** Queues a frame; ignored once closed. Frames sent before the connection opened are kept and sent then. */
+  /** Queues a frame, even if the connection is not open yet. Ignored after close. */
   send(frame: Uint8Array): void;
-  /** Bytes queued but not yet handed to the network: the sender's measure for flow control. */
+  /** Bytes queued but not yet written to the network. Used for flow control. */
   bufferedBytes(): number;
   /**
-   * Names that the network has proved to be the other side's, once the connection is open. Missing, or undefined, where
-   * the network proves nothing.
+   * The authenticated names of the peer, once the connection is open. Absent or undefined if the network does not
+   * authenticate peers.
    */
   peerNames?(): readonly string[] | undefined;
-  /** Closes without a call of onClose on this side. */
+  /** Closes the connection without calling `onClose` on this side. */
   close(): void;
 }
 
 export interface ConnectionHandler {
   onOpen?(): void;
-  /** Longest frame that is taken now, in bytes; a longer one ends the connection. Missing: the network's own bound. */
+  /** The current frame size limit in bytes. A larger frame closes the connection. Defaults to the network's limit. */
   frameBytesMax?(): number;
   onFrame(frame: Uint8Array): void;
   /**
-   * Called once, whoever closed, unless this side called close(). `isRefused`: this side dialled, and the machine there
-   * answered that nobody listens; of a machine that does not answer nothing is known.
+   * Called once when the connection closes, unless this side called `close()`. `isRefused` is true if an outgoing
+   * connection was actively refused, which proves that no process is listening. A timeout proves nothing.
    */
   onClose(reason: string, isRefused?: boolean): void;
 }
 
 export interface Listener {
-  /** The address that peers dial, with the port that was really taken. */
+  /** The address for peers to dial, with the port that was actually bound. */
   readonly address: string;
   close(): Promise<void>;
 }
 
-/** SHA-256 of bytes that come in pieces. */
+/** Incremental SHA-256. */
 export interface Hash {
   update(bytes: Uint8Array): unknown;
-  /** Once, at the end: 32 bytes. */
+  /** Returns the 32-byte digest. Call only once. */
   digest(): Uint8Array;
 }
 
 export type NewHash = () => Hash;
 
-/** Structured log lines. `trace` is cheap to call with a disabled level: it takes values, not text. */
+/** A structured logger. Calls at a disabled level are cheap because fields are passed unformatted. */
 export interface Tracer {
   debug(event: string, facts?: Readonly<Record<string, unknown>>): void;
   info(event: string, facts?: Readonly<Record<string, unknown>>): void;
@@ -117,7 +119,7 @@ export interface Tracer {
   error(event: string, facts?: Readonly<Record<string, unknown>>): void;
 }
 
-/** For tests and tools that want no log lines. */
+/** Discards all log messages. */
 export const silentTracer: Tracer = {
   debug: () => undefined,
   info: () => undefined,

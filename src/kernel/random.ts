@@ -2,7 +2,7 @@
 // is sfc32 (Chris Doty-Humphrey's small fast counting generator, 128 bits of state). Not for secrets.
 import type { Random } from "./ports.ts";
 
-/** A generator that depends on the seed alone. @param seed any text or number; different seeds give unrelated streams. */
+/** Creates a deterministic generator. Different seeds give unrelated streams. */
 export function seededRandom(seed: string | number): Random {
   let [a, b, c, d] = spread(String(seed));
   function uint32(): number {
@@ -17,12 +17,15 @@ export function seededRandom(seed: string | number): Random {
   return { uint32 };
 }
 
-/** A whole number in [0, bound), without modulo bias worth speaking of. @param bound 1 to 2^32 */
+/**
+ * Returns an integer in [0, bound), with negligible bias.
+ * @param bound 1 to 2^32
+ */
 export function below(random: Random, bound: number): number {
   return Math.floor((random.uint32() / 0x1_0000_0000) * bound);
 }
 
-/** A whole number in [low, high], both included. */
+/** Returns an integer in [low, high]. */
 export function between(random: Random, low: number, high: number): number {
   return low + below(random, high - low + 1);
 }
@@ -32,7 +35,7 @@ export function chance(random: Random, probability: number): boolean {
   return random.uint32() < probability * 0x1_0000_0000;
 }
 
-/** One of the items; the list must not be empty. */
+/** Returns a random item. The list must not be empty. */
 export function pick<Item>(random: Random, items: readonly Item[]): Item {
   return items[below(random, items.length)] as Item;
 }
@@ -45,7 +48,7 @@ export function uuidFrom(random: Random): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-/** Four 32-bit words out of a text (FNV-1a with a different offset per word). */
+/** Hashes a string to the generator's initial state (FNV-1a with a different offset per word). */
 function spread(text: string): [number, number, number, number] {
   const word = (offset: number): number => {
     let hash = (0x811c9dc5 ^ offset) | 0;

@@ -1,4 +1,4 @@
-// Expected outcomes as values: what the outside world can cause is returned, never thrown.
+// A result type for expected failures, which are returned instead of thrown.
 
 export type Result<Value, Failure> =
   | { readonly ok: true; readonly value: Value }

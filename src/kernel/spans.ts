@@ -1,10 +1,10 @@
-// Lengths of time as people write them: `10m`, `1h 30m`, `1m30s`, `500ms`.
+// Parses durations such as `10m`, `1h 30m`, `1m30s` and `500ms`.
 
 const DAY_MS = 86_400_000;
 const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS };
 const SPAN = /(\d+(?:\.\d+)?) ?(ms|s|sec|seconds?|m|min|minutes?|h|hours?|d|days?)(?![a-z]) ?/gi;
 
-/** Milliseconds; null if it is no length of time. */
+/** Returns milliseconds, or null if the text is not a duration. */
 export function spanOf(text: string): number | null {
   if (text.replace(SPAN, "") !== "" || text === "") return null;
   const parts = [...text.matchAll(SPAN)];

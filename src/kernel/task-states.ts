@@ -1,4 +1,4 @@
-// Which of Mesos' task states are final. UNREACHABLE and UNKNOWN are not among them: such a task may run on and come back.
+// Mesos' terminal task states. UNREACHABLE and UNKNOWN are not terminal: such a task may still be running.
 const FINAL: ReadonlySet<string> = new Set([
   "TASK_FINISHED",
   "TASK_FAILED",
@@ -10,7 +10,7 @@ const FINAL: ReadonlySet<string> = new Set([
   "TASK_GONE_BY_OPERATOR",
 ]);
 
-/** A task in it never runs again. */
+/** A task in a terminal state never runs again. */
 export function isTerminal(state: string): boolean {
   return FINAL.has(state);
 }

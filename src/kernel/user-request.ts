@@ -1,4 +1,4 @@
-// A user's request that a framework carries out under its own principal. The audit log names that user.
+// A request that a framework executes under its own principal on behalf of a user. The audit log records the user.
 
 export interface UserRequest {
   readonly principal: string;
@@ -8,9 +8,9 @@ export interface UserRequest {
   readonly about: readonly string[];
 }
 
-/** Of one store change; a framework sends the first ones. */
+/** The limit per store change. A framework drops the rest. */
 export const USER_REQUESTS_MAX = 1_000;
-/** Of one request; a framework sends the first ones. */
+/** The limit per request. A framework drops the rest. */
 export const USER_REQUEST_PATHS_MAX = 16;
 
 export function userRequestText({ principal, action, about }: UserRequest): string {

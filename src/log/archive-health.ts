@@ -1,11 +1,11 @@
-// Whether the archive works. After a fault it is tried again, at growing intervals and without end; that it fails and that it
-// works again is said once each.
+// Tracks the health of the archive. After an error it schedules retries indefinitely, with exponential backoff. Failure
+// and recovery are each logged once.
 import type { Clock, Timer, Tracer } from "../kernel/ports.ts";
 import { ARCHIVE_RETRY_MS_MAX, ARCHIVE_RETRY_MS_MIN } from "./limits.ts";
 
 export type ArchiveHealth =
   | { readonly kind: "working" }
-  /** `sinceMs`: wall time, milliseconds since the Unix epoch. `why`: of the newest fault. */
+  /** `sinceMs` is the Unix time of the first error, and `why` is the message of the latest one. */
   | { readonly kind: "failing"; readonly why: string; readonly sinceMs: number; readonly tries: number };
 
 interface Failing {
@@ -20,11 +20,11 @@ export class HealthOfArchive {
   readonly #tracer: Tracer;
   readonly #retry: () => void;
   #failing: Failing | undefined;
-  /** While it runs nothing is tried. */
+  /** Set while waiting for the next retry. */
   #pause: Timer | undefined;
   #isStopped = false;
 
-  /** @param retry called when it is time to try again; to be answered by `failed` or `works` */
+  /** @param retry called when a retry is due; it must result in a call to `recordFailure` or `recordSuccess` */
   constructor(clock: Clock, tracer: Tracer, retry: () => void) {
     this.#clock = clock;
     this.#tracer = tracer;
@@ -41,12 +41,12 @@ export class HealthOfArchive {
     return this.#failing !== undefined;
   }
 
-  /** The disk was full when it was last written to: what is left of it belongs to the log. */
+  /** True if the last write found the disk full. The remaining space is then left to the log. */
   get lacksSpace(): boolean {
     return this.#failing?.isNoSpace === true;
   }
 
-  /** False between a fault and the next try. */
+  /** False between an error and the next retry. */
   get mayTry(): boolean {
     return this.#pause === undefined;
   }
@@ -56,7 +56,7 @@ export class HealthOfArchive {
     const isNoSpace = isNoSpaceError(error);
     if (this.#failing === undefined) {
       this.#failing = { sinceMs: this.#clock.wallMs(), why, isNoSpace, tries: 0 };
-      const consequence = "nothing is compressed until it works again; it is tried on";
+      const consequence = "compression is suspended until a retry succeeds";
       this.#tracer.warn("log.archiveFailed", { why, consequence });
     }
     this.#failing.why = why;
@@ -68,7 +68,7 @@ export class HealthOfArchive {
     if (this.#failing === undefined) return;
     const { sinceMs, tries } = this.#failing;
     this.#failing = undefined;
-    this.#tracer.info("log.archiveWorks", { afterMs: this.#clock.wallMs() - sinceMs, tries });
+    this.#tracer.info("log.archiveRecovered", { afterMs: this.#clock.wallMs() - sinceMs, tries });
   }
 
   stop(): void {

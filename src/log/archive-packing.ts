@@ -1,4 +1,4 @@
-// Compresses one file of the archive into another.
+// Compresses an archived file into a new file.
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { PACKED_PIECE_BYTES } from "./limits.ts";
 import { type Compressor, Packer } from "./packed.ts";
@@ -13,8 +13,8 @@ export interface Packing {
 }
 
 /**
- * The disk may be full: what could not be finished must not go on taking the log's space.
- * @returns the bytes written, durably; undefined if it was stopped: then nothing is left of it
+ * Removes an incomplete output file, because the disk may be full and the log needs the space.
+ * @returns the number of bytes durably written, or undefined if stopped early
  */
 export async function packFile(packing: Packing): Promise<number | undefined> {
   const { disk, from, to } = packing;
@@ -50,7 +50,7 @@ async function copyPacked(
   return end;
 }
 
-/** Of a file that is there. Bytes. */
+/** Returns the size of an existing file in bytes. */
 export function sizeOf(disk: Disk, path: string): Promise<number> {
   return withFile(disk, path, (file) => file.size());
 }

@@ -1,4 +1,5 @@
-// What is in a log's archive: segments that were compacted away and snapshots from which they can be replayed.
+// Names, lists and reads the files in the archive: compacted segments, and the snapshots from which they can be
+// replayed.
 import type { Disk } from "../kernel/ports.ts";
 import { LogDamage } from "./errors.ts";
 import { hex16 } from "./format.ts";
@@ -10,13 +11,13 @@ export const ARCHIVE_FOLDER = "archive";
 export interface ArchivedFile {
   readonly kind: "segment" | "snapshot";
   readonly path: string;
-  /** A segment's sequence, a snapshot's index. */
+  /** A segment's sequence number, or a snapshot's index. */
   readonly order: number;
-  /** A segment's first index, a snapshot's term. */
+  /** A segment's first index, or a snapshot's term. */
   readonly detail: number;
-  /** When it came into the archive: wall time, milliseconds since the Unix epoch. */
+  /** When the file was archived, in Unix milliseconds. */
   readonly sinceMs: number;
-  /** Of the compressor, or "" while it is not compressed yet. */
+  /** The compressor's suffix, or "" if the file is not compressed yet. */
   readonly suffix: string;
 }
 
@@ -34,7 +35,7 @@ function parseArchivedName(directory: string, name: string): ArchivedFile | unde
   return { kind, path: `${directory}/${name}`, order, detail, sinceMs, suffix: parts[5] ?? "" };
 }
 
-/** Oldest first. A file that is there compressed and not is told once, as compressed. */
+/** Lists the files, oldest first. If a file exists in both forms, only the compressed one is listed. */
 export async function listArchive(
   disk: Disk,
   logDirectory: string,
@@ -58,7 +59,7 @@ export async function listArchive(
   return { files, superfluous };
 }
 
-/** The content of an archived file, as it was in the log. Undefined if it has gone away. Rejects with LogDamage. */
+/** Returns the decompressed content, or undefined if the file has been deleted. Rejects with LogCorruptionError. */
 export async function readArchived(
   disk: Disk,
   { path, suffix }: ArchivedFile,

@@ -1,6 +1,6 @@
-// Keeps what compaction would delete: files are moved into the archive's folder at once, and compressed there one piece
-// after the other while the log goes on. The oldest go first when there is too much or they are too old. A fault of the
-// archive costs history, never the log, and it is tried again (archive-health.ts).
+// Archives the files that compaction would otherwise delete. They are moved to the archive directory immediately and
+// compressed in the background. The oldest are deleted when the size or age limit is exceeded. An archive error can
+// lose history but never affects the log, and is retried (health.ts).
 
 import { maxOf } from "../kernel/lists.ts";
 import type { Clock, Disk, Tracer } from "../kernel/ports.ts";
@@ -14,15 +14,15 @@ import { snapshotName } from "./snapshot-format.ts";
 import type { LogPoint } from "./types.ts";
 
 export interface ArchiveOptions {
-  /** Of all files together, as they lie on the disk. */
+  /** The limit on the total size on disk. */
   readonly bytesMax: number;
-  /** How long a file is kept after it came into the archive. Milliseconds. */
+  /** How long a file is retained after it was archived. */
   readonly ageMsMax: number;
   readonly compressor: Compressor;
   readonly clock: Clock;
 }
 
-/** Written to see whether the folder can be written to again. */
+/** The size of the test file that checks whether the directory is writable again. */
 const PROBE_BYTES = 4096;
 
 interface Kept {
@@ -32,7 +32,7 @@ interface Kept {
 
 export interface ArchivePlace {
   readonly disk: Disk;
-  /** The log's own folder. */
+  /** The log's directory. */
   readonly directory: string;
   readonly tracer: Tracer;
 }
@@ -42,7 +42,7 @@ export class Archive {
   readonly #options: ArchiveOptions;
   readonly #health: HealthOfArchive;
   #files: Kept[] = [];
-  /** What an earlier process left is known. */
+  /** True once the existing files have been listed. */
   #isListed = false;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -53,7 +53,7 @@ export class Archive {
     this.#health = new HealthOfArchive(options.clock, place.tracer, () => this.#wake());
   }
 
-  /** Goes on with what an earlier process left. */
+  /** Resumes any work that the previous process left unfinished. */
   static async open(place: ArchivePlace, options: ArchiveOptions): Promise<Archive> {
     const archive = new Archive(place, options);
     try {
@@ -69,14 +69,14 @@ export class Archive {
     return this.#health.health;
   }
 
-  /** Takes a segment out of the log's folder; that is durable when it resolves. */
+  /** Moves a segment out of the log's directory. The move is durable when this resolves. */
   takeSegment(segment: Segment): Promise<void> {
     return this.#take(segment.path, "segment", segment.sequence, segment.firstIndex);
   }
 
   /**
-   * Takes a snapshot, if a segment was begun since the last one that was kept: one for each segment is enough to replay
-   * from anywhere, and bounds what they need. Otherwise deletes it.
+   * Archives the snapshot if a segment was started since the last archived snapshot, and deletes it otherwise. One
+   * snapshot per segment is enough to replay from any position, and limits the space used.
    */
   async takeSnapshot(point: LogPoint, segments: readonly Segment[]): Promise<void> {
     const { disk, directory } = this.#place;
@@ -93,14 +93,14 @@ export class Archive {
     else await disk.remove(path);
   }
 
-  /** Stops after the piece at hand; the next start goes on. */
+  /** Stops after the current chunk. The next start resumes the work. */
   async close(): Promise<void> {
     this.#isStopped = true;
     this.#health.stop();
     await this.#work;
   }
 
-  /** Resolves when everything taken so far is compressed and the bounds are kept, or could not be. */
+  /** Resolves when compression and retention have succeeded or failed for all files archived so far. */
   settled(): Promise<void> {
     return this.#work;
   }
@@ -122,7 +122,7 @@ export class Archive {
     this.#wake();
   }
 
-  /** @returns its bytes; undefined if the archive does not take it: then it is to be deleted */
+  /** @returns the file's size, or undefined if it was not archived and must be deleted */
   async #move(from: string, to: string): Promise<number | undefined> {
     const { disk } = this.#place;
     if (!this.#mayTake()) return undefined;
@@ -136,7 +136,7 @@ export class Archive {
     }
   }
 
-  /** While it fails it may be unable to make room again. */
+  /** A failing archive may be unable to free space, so it accepts files only while within its limits. */
   #mayTake(): boolean {
     if (!this.#isListed || this.#options.bytesMax === 0 || this.#health.lacksSpace) return false;
     return !this.#health.isFailing || !this.#isTooMuch();
@@ -150,12 +150,12 @@ export class Archive {
     this.#work = this.#work.then(() => this.#pass());
   }
 
-  /** All that is to be done now. */
+  /** Runs one pass of compression and retention. */
   async #pass(): Promise<void> {
     if (this.#isStopped) return;
     try {
       const { isFailing, mayTry } = this.#health;
-      // What cannot be compressed keeps within the bounds all the same.
+      // Retention limits apply even while compression fails.
       if (isFailing) await this.#trim();
       if (!mayTry) return;
       if (isFailing) await this.#probe();
@@ -167,7 +167,7 @@ export class Archive {
     }
   }
 
-  /** Whether the folder is there and can be written to, and what is in it now. */
+  /** Checks that the directory exists and is writable, and refreshes the file list. */
   async #probe(): Promise<void> {
     const { disk } = this.#place;
     await this.#list();
@@ -182,7 +182,7 @@ export class Archive {
     }
   }
 
-  /** What is taken meanwhile stays. */
+  /** Refreshes the file list, preserving files that are archived concurrently. */
   async #list(): Promise<void> {
     const { disk, directory } = this.#place;
     const before = new Set(this.#files);
@@ -197,7 +197,7 @@ export class Archive {
     this.#isListed = true;
   }
 
-  /** One that cannot be compressed does not hold up the others, unless there is no space for any. */
+  /** A file that fails to compress does not block the others, unless the disk is full. */
   async #compressAll(): Promise<void> {
     let failure: { readonly error: unknown } | undefined;
     for (const { file } of this.#files.filter((kept) => kept.file.suffix === "")) {
@@ -232,7 +232,7 @@ export class Archive {
     tracer.debug("log.archived", { path, bytes });
   }
 
-  /** Removes the oldest until the bounds are kept; snapshots that no segment follows any more go with it. */
+  /** Deletes the oldest files until the limits are met, along with snapshots whose following segments are gone. */
   async #trim(): Promise<void> {
     while (this.#isTooMuch()) {
       const oldest = this.#oldest();
@@ -250,7 +250,7 @@ export class Archive {
     this.#files = this.#files.filter((each) => each !== kept);
   }
 
-  /** The first segment; without any, the first snapshot. */
+  /** Returns the first segment, or the first snapshot if there are no segments. */
   #oldest(): Kept | undefined {
     return this.#files.find(({ file }) => file.kind === "segment") ?? this.#files[0];
   }

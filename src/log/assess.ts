@@ -1,5 +1,5 @@
-// Says of what was found in a log's folder whether something durable is missing, and what can still be relied on.
-// Changes nothing; open.ts decides what is done about it.
+// Checks whether durable data is missing from a scanned log directory, and which parts are still reliable. Read-only:
+// open.ts decides how to react.
 import { asIndex, asTerm } from "../kernel/ids.ts";
 import { LogDamage, replaceAdvice } from "./errors.ts";
 import type { FoundHardState } from "./hard-state-file.ts";
@@ -14,24 +14,25 @@ export interface FoundLog {
   readonly snapshots: FoundSnapshots;
   readonly recovered: Recovered;
   readonly slots: FoundHardState;
-  /** That the log belongs to; undefined if it is not known. */
+  /** The Raft group that the log belongs to, if known. */
   readonly group: string | undefined;
 }
 
-/** The first thing that was durable and is not there any more as it was; undefined if there is none. */
+/** Returns the first corruption or loss of durable data, or undefined if there is none. */
 export function findDamage(found: FoundLog): LogDamage | undefined {
   const { recovered } = found;
   return recovered.damage?.error ?? withoutSegments(found) ?? vanishedEnd(found) ?? lostState(found);
 }
 
-/** True if the entries do not go on from the newest good snapshot: none of them is of use. */
+/** True if there is a gap between the newest valid snapshot and the entries, which makes all of them unusable. */
 export function isOutOfReach({ snapshots, recovered }: FoundLog): boolean {
   return recovered.position.base > (snapshots.newest?.index ?? 0);
 }
 
 /**
- * The newest hard state. Without damage the log's records hold it, and the slots may be one write ahead; with damage the
- * log's own may be gone, then both slots must be good. @throws LogDamage if neither is so
+ * Returns the newest hard state. An intact log contains it, although the slots may be one write ahead. A corrupt log
+ * may have lost it, so both slots must be valid.
+ * @throws LogCorruptionError if neither source is reliable
  */
 export function newestHardState(
   found: FoundLog,
@@ -43,7 +44,8 @@ export function newestHardState(
   const isKnown = slots.isWhole || (isLogWhole && recovered.segments.length > 0);
   const isNew = damage === undefined && recovered.segments.length === 0;
   if (!isKnown && !isNew && !mayBeLost) {
-    const why = damage === undefined ? "neither it nor the log holds the hard state" : damage.message;
+    const why =
+      damage === undefined ? "neither this file nor the log contains the hard state" : damage.message;
     throw new LogDamage(hardStatePath(directory), 0, why, replaceAdvice);
   }
   const slot = slots.newest?.hardState;
@@ -56,7 +58,7 @@ export function newestHardState(
   return { term, votedFor, healing, ...(healing && isSure && said !== undefined ? { lostEnd: said } : {}) };
 }
 
-/** The recovered log without its entries: what is left if none of them is of use. */
+/** Returns the recovered log with all entries discarded. */
 export function withoutEntries(recovered: Recovered): Recovered {
   const start = { index: asIndex(0), term: asTerm(0) };
   const nothing = { offset: 0, bytes: new Uint8Array(0) };
@@ -91,18 +93,18 @@ function withoutSegments({ directory, snapshots, recovered, slots, group }: Foun
   return undefined;
 }
 
-/** The slots remember an end that the log does not reach. */
+/** Detects a log that is shorter than the durable end recorded in the hard state file. */
 function vanishedEnd({ directory, recovered, slots }: FoundLog): LogDamage | undefined {
   const { sequence, offset } = slots.newest?.end ?? { sequence: 0, offset: 0 };
   const newest = recovered.segments.at(-1);
   const reached = newest?.sequence ?? 0;
   if (reached > sequence || (reached === sequence && (sequence === 0 || recovered.end >= offset)))
     return undefined;
-  const why = `segment ${sequence} was durable up to byte ${offset}, which is not there any more`;
+  const why = `segment ${sequence} was durable up to byte ${offset}, but that data is missing`;
   return new LogDamage(newest?.path ?? directory, recovered.end, why);
 }
 
-/** Every entry after the snapshot must be there, and no damaged snapshot may have been the only place of a state. */
+/** Every entry after the snapshot must exist, and no corrupt snapshot may have been the only copy of a state. */
 function lostState(found: FoundLog): LogDamage | undefined {
   const { directory, snapshots, recovered } = found;
   const { position, segments } = recovered;
@@ -110,6 +112,6 @@ function lostState(found: FoundLog): LogDamage | undefined {
     if (position.termAt(index) !== term || isOutOfReach(found)) return error;
   if (!isOutOfReach(found)) return undefined;
   const covered = snapshots.newest?.index ?? 0;
-  const why = `entries ${covered + 1} to ${position.base} are missing and no snapshot has them`;
+  const why = `entries ${covered + 1} to ${position.base} are missing and no snapshot covers them`;
   return new LogDamage(segments[0]?.path ?? directory, 0, why);
 }

@@ -1,5 +1,5 @@
-// A batch under construction: records laid out in one buffer exactly as they will lie in the file, so that a batch is
-// one write. Room for a segment's header is left in front, in case the batch is to begin a segment.
+// Builds a batch of records in one buffer, in their on-disk layout, so that a batch takes a single write. The buffer
+// reserves space for a segment header in case the batch starts a new segment.
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { crc32c } from "./crc32c.ts";
@@ -20,7 +20,7 @@ import {
 } from "./format.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
 
-/** Where the log stood when the batch was begun: what a segment's header says if the batch begins one. */
+/** The log's state before the batch. It becomes the segment header if the batch starts a segment. */
 export interface BatchStart {
   readonly firstIndex: LogIndex;
   readonly previousTerm: Term;
@@ -38,7 +38,7 @@ export function entryRecordBytes(entry: LogEntry): number {
 
 export const SMALL_RECORD_BYTES_MAX = RECORD_HEADER_BYTES + HARD_STATE_BYTES_MAX;
 
-/** Owns its buffer, which is used again for later batches. */
+/** A batch owns its buffer and is reused. */
 export class Batch {
   #bytes = new Uint8Array(FIRST_BUFFER_BYTES);
   #view = viewOf(this.#bytes);
@@ -46,14 +46,14 @@ export class Batch {
   #chain = 0;
   #start: BatchStart | undefined;
   #settled: Settled = settledPromise();
-  /** The greatest index among the entries since the last reset in the batch; 0 if there are none. */
+  /** The highest entry index since the batch's last reset record, or 0 if there are no entries. */
   maxIndex = 0;
-  /** True if the batch holds a reset: no earlier segment holds anything that still counts. */
+  /** True if the batch contains a reset record, which makes all earlier segments obsolete. */
   hasReset = false;
-  /** The newest hard state among its records, if there is one. */
+  /** The last hard state in the batch, if any. */
   hardState: HardState | undefined;
 
-  /** Empties the batch for use from this start. */
+  /** Clears the batch for reuse. */
   begin(start: BatchStart): void {
     this.#start = start;
     this.#chain = start.chain;
@@ -64,12 +64,12 @@ export class Batch {
     this.hardState = undefined;
   }
 
-  /** Header and records, without padding. */
+  /** The size of the header and records, without padding. */
   get bytes(): number {
     return this.#end - SECTOR_BYTES;
   }
 
-  /** The records alone. */
+  /** The size of the records only. */
   get recordBytes(): number {
     return this.bytes - BATCH_HEADER_BYTES;
   }
@@ -79,13 +79,13 @@ export class Batch {
     return this.#chain;
   }
 
-  /** Settles when the batch is durable or has failed. Shared by all whose records are in it. */
+  /** Settles when the batch is durable or the write has failed. Shared by all appends in the batch. */
   get settled(): Settled {
     return this.#settled;
   }
 
   get start(): BatchStart {
-    assert(this.#start !== undefined, "a batch was not begun");
+    assert(this.#start !== undefined, "the batch has not been started");
     return this.#start;
   }
 
@@ -108,7 +108,7 @@ export class Batch {
     this.hardState = state;
   }
 
-  /** A second number, 0, is there for readers that take what they do not know for an entry. */
+  /** The record is padded with a zero for older readers, which parse unknown record kinds as entries. */
   addCommit(index: LogIndex): void {
     const at = this.#beginRecord(RECORD_KINDS.commit, 16);
     setUint53(this.#view, at, index);
@@ -125,7 +125,7 @@ export class Batch {
     this.hasReset = true;
   }
 
-  /** The bytes to write if the batch goes to this offset of an existing segment. */
+  /** Returns the bytes to write at the given offset of an existing segment. */
   seal(sequence: number, offset: number): Uint8Array {
     const padded = this.#pad();
     const zeroSectors = countZeroSectors(this.#bytes, SECTOR_BYTES + SECTOR_BYTES, padded);
@@ -134,14 +134,14 @@ export class Batch {
     return this.#bytes.subarray(SECTOR_BYTES, padded);
   }
 
-  /** The bytes to write if the batch begins this segment: the segment's header, then the batch. */
+  /** Returns the bytes to write as the start of a new segment: the segment header, then the batch. */
   sealAsSegment(sequence: number): Uint8Array {
     const padded = this.seal(sequence, SECTOR_BYTES).length + SECTOR_BYTES;
     encodeSegmentHeader(this.#view, { sequence, ...this.start });
     return this.#bytes.subarray(0, padded);
   }
 
-  /** Zeros up to the next sector; returns where that is in the buffer. */
+  /** Pads with zeros to the next sector boundary and returns that buffer offset. */
   #pad(): number {
     const padded = sectorEnd(this.#end);
     this.#reserve(padded - this.#end);
@@ -149,7 +149,7 @@ export class Batch {
     return padded;
   }
 
-  /** Writes length and kind; returns where the body goes. */
+  /** Writes the length and kind, and returns the offset of the body. */
   #beginRecord(kind: number, bodyBytes: number): number {
     this.#reserve(RECORD_HEADER_BYTES + bodyBytes);
     this.#view.setUint32(this.#end + 4, bodyBytes, true);
@@ -157,7 +157,7 @@ export class Batch {
     return this.#end + RECORD_HEADER_BYTES;
   }
 
-  /** Chains the checksum: it covers all but itself and is seeded with the record before. */
+  /** Writes the checksum, which covers the rest of the record and is seeded with the previous record's checksum. */
   #endRecord(bodyBytes: number): void {
     const end = this.#end + RECORD_HEADER_BYTES + bodyBytes;
     this.#chain = crc32c(this.#bytes, this.#end + 4, end, this.#chain);
@@ -188,7 +188,7 @@ function settledPromise(): Settled {
     resolve = whenDone;
     reject = whenFailed;
   });
-  // An append that spans batches waits for the last one alone; all of them fail together.
+  // Avoids an unhandled rejection: an append that spans batches awaits only the last one, and they all fail together.
   promise.catch(() => undefined);
   return { promise, resolve, reject };
 }

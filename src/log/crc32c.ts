@@ -1,5 +1,6 @@
-// CRC-32C (Castagnoli polynomial 0x1EDC6F41, reflected 0x82F63B78), sixteen bytes a step ("slicing", Kounavis and Berry,
-// 2005). Finds every error of one or two bits and every burst up to 32 bits in a record; it is no defence against intent.
+// CRC-32C (Castagnoli polynomial 0x1EDC6F41, reflected 0x82F63B78), using slicing-by-16 (Kounavis and Berry, 2005).
+// Detects all one- and two-bit errors and all bursts of up to 32 bits in a record. It does not protect against
+// tampering.
 
 const REFLECTED_POLYNOMIAL = 0x82f63b78;
 const SLICES = 16;
@@ -8,8 +9,8 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = eightFrom(0);
 const [t8, t9, t10, t11, t12, t13, t14, t15] = eightFrom(8);
 
 /**
- * The checksum of bytes[start, end), in [0, 2^32). With the checksum of what came before as `seed`, it is the checksum
- * of both together.
+ * Returns the checksum of bytes[start, end), in [0, 2^32). Pass the checksum of the preceding bytes as `seed` to
+ * continue it.
  */
 export function crc32c(bytes: Uint8Array, start: number, end: number, seed = 0): number {
   let crc = ~seed;
@@ -77,7 +78,7 @@ type Tables = readonly [
   Int32Array,
 ];
 
-/** A table each, for a look-up in one of its own is faster than one at an offset. */
+/** Returns eight separate tables, because indexing them is faster than indexing one table with offsets. */
 function eightFrom(first: number): Tables {
   const table = (slice: number) => TABLES.subarray(slice * 256, slice * 256 + 256);
   return [

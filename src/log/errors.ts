@@ -1,7 +1,7 @@
-// The two ways in which the log gives up. Neither is for retrying: damage needs the operator (or a peer's copy), a
-// failure needs the process to end, because after a failed sync nobody knows what the disk holds.
+// The log's fatal errors. They cannot be retried. Corruption needs an operator or a peer's copy. After an I/O
+// failure the process must exit, because a failed fsync leaves the disk's contents unknown.
 
-/** Durable bytes are not what was written. Opening refuses rather than guess (design, invariant 1). */
+/** Durable data differs from what was written. Opening the log fails instead of guessing (design invariant 1). */
 export class LogDamage extends Error {
   readonly file: string;
   /** Bytes from the start of the file. */
@@ -11,8 +11,8 @@ export class LogDamage extends Error {
   readonly advice: string;
 
   constructor(file: string, offset: number, why: string, advice: string = restoreAdvice) {
-    super(`${file} is damaged at byte ${offset}: ${why}. ${advice}`);
-    this.name = "LogDamage";
+    super(`${file} is corrupt at byte ${offset}: ${why}. ${advice}`);
+    this.name = "LogCorruptionError";
     this.file = file;
     this.offset = offset;
     this.why = why;
@@ -28,26 +28,26 @@ export class UnsupportedLogFormat extends LogDamage {
         ? "Start the newer version of the program that wrote it"
         : "It was written by a development build and cannot be upgraded; start with an empty data directory";
     super(file, 8, `it has format version ${version}`, advice);
-    this.name = "UnsupportedLogFormat";
+    this.name = "UnsupportedLogFormatError";
   }
 }
 
-/** A write, sync, rename or removal failed. The log accepts nothing more; the process must end and open it again. */
+/** A write, fsync, rename or removal failed. The log rejects all further calls, and the process must restart. */
 export class LogFailure extends Error {
   readonly operation: string;
 
   constructor(operation: string, cause: unknown) {
     super(`log ${operation} failed: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
-    this.name = "LogFailure";
+    this.name = "LogIoError";
     this.operation = operation;
   }
 }
 
-/** For damage after which it is not known what this member has voted. */
+/** Advice for corruption that has destroyed the member's vote. */
 export const replaceAdvice =
-  "What this member has voted is not known any more: it must not come back under its name. Remove it from the cluster " +
-  "and let a new member with another name and an empty data directory join";
+  "This member's vote is lost, so it must not rejoin under the same name. Remove it from the cluster " +
+  "and add a new member with a different name and an empty data directory";
 
 const restoreAdvice =
-  "Nothing was changed. A member with peers goes back to what comes before the damage and lets them make it good; a " +
-  "cluster's only voter cannot: restore its folder from a backup, or accept what is lost with tepui recover";
+  "Nothing was changed. A member with peers truncates its log before the corruption and repairs it from the leader. A " +
+  "cluster's only voter cannot: restore its data directory from a backup, or accept the data loss with tepui recover";

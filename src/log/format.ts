@@ -1,5 +1,5 @@
-// The names, numbers and headers of the segment format (docs/log-format.md). Little-endian throughout. Encodes and
-// decodes; what a damaged file means is judged in tail.ts.
+// Encodes and decodes the file names and headers of WAL segments (docs/log-format.md). All numbers are little-endian.
+// recovery/tail.ts distinguishes torn writes from corruption.
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { asId, asIndex, asTerm } from "../kernel/ids.ts";
@@ -9,7 +9,7 @@ import type { HardState } from "./types.ts";
 
 /** The only supported version. Version 1 was never released. */
 export const SEGMENT_FORMAT_VERSION = 2;
-/** The unit in which a disk may keep or lose an unsynced write. Batches begin at a multiple of it. */
+/** The unit in which a disk may persist or lose an unsynced write. Batches are aligned to it. */
 export const SECTOR_BYTES = 512;
 export const BATCH_HEADER_BYTES = 32;
 export const RECORD_HEADER_BYTES = 12;
@@ -29,19 +29,19 @@ const HEADER_LOST_END_AT = 464;
 const TWO_32 = 0x1_0000_0000;
 
 export interface SegmentHeader {
-  /** Of the format. */
+  /** The format version. */
   readonly version: number;
-  /** 1 for the first segment ever, then one more for each. */
+  /** Counts segments, starting at 1. */
   readonly sequence: number;
-  /** One more than the last index when the segment was begun. */
+  /** The log's last index plus one, at the time the segment was created. */
   readonly firstIndex: LogIndex;
   /** The term of the entry before firstIndex; 0 if there is none. */
   readonly previousTerm: Term;
   /** Checksum of the last record before this segment; 0 for the first segment ever. */
   readonly chain: number;
-  /** The hard state when the segment was begun. */
+  /** The hard state when the segment was created. */
   readonly hardState: HardState;
-  /** The commit index that had been written by then; 0 if none was. */
+  /** The last commit index written before this segment, or 0. */
   readonly commit: LogIndex;
 }
 
@@ -49,7 +49,7 @@ export interface BatchHeader {
   /** Header and records, without the padding to the next sector. */
   readonly bytes: number;
   readonly sequence: number;
-  /** Where in its file the batch begins. */
+  /** The batch's offset in its file. */
   readonly offset: number;
   /** Checksum of the last record before this batch. */
   readonly chain: number;
@@ -57,12 +57,12 @@ export interface BatchHeader {
   readonly zeroSectors: number;
 }
 
-/** `<sequence, 16 hex digits>-<first index, 16 hex digits>.log`: names sort in the order of writing. */
+/** `<sequence, 16 hex digits>-<first index, 16 hex digits>.log`, so that names sort in write order. */
 export function segmentName(sequence: number, firstIndex: number): string {
   return `${hex16(sequence)}-${hex16(firstIndex)}.log`;
 }
 
-/** The sequence and first index in a segment's name, or undefined if it is no such name. */
+/** Returns undefined if the name is not a segment's file name. */
 export function parseSegmentName(name: string): { sequence: number; firstIndex: number } | undefined {
   const parts = /^([0-9a-f]{16})-([0-9a-f]{16})\.log$/.exec(name);
   if (parts === null) return undefined;
@@ -76,7 +76,7 @@ export function hex16(value: number): string {
   return value.toString(16).padStart(16, "0");
 }
 
-/** The next multiple of the sector size at or after the offset. */
+/** Rounds the offset up to a multiple of the sector size. */
 export function sectorEnd(offset: number): number {
   return Math.ceil(offset / SECTOR_BYTES) * SECTOR_BYTES;
 }
@@ -85,7 +85,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Writes a whole number in [0, 2^53) as 64 bits. */
+/** Writes an integer in [0, 2^53) as 64 bits. */
 export function setUint53(view: DataView, offset: number, value: number): void {
   view.setUint32(offset, value % TWO_32, true);
   view.setUint32(offset + 4, Math.floor(value / TWO_32), true);
@@ -122,9 +122,9 @@ export type DecodedSegmentHeader =
 export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== SEGMENT_MAGIC_LOW || view.getUint32(4, true) !== SEGMENT_MAGIC_HIGH)
-    return { kind: "bad", why: "it does not begin as a log segment does" };
+    return { kind: "bad", why: "the file is not a log segment" };
   if (crc32c(bytes, 0, SECTOR_BYTES - 4) !== view.getUint32(SECTOR_BYTES - 4, true))
-    return { kind: "bad", why: "the checksum of the segment's header does not match" };
+    return { kind: "bad", why: "the segment header's checksum does not match" };
   const version = view.getUint32(8, true);
   if (version === 0) return { kind: "bad", why: "there is no format version 0" };
   if (version !== SEGMENT_FORMAT_VERSION) return { kind: "unsupported", version };
@@ -155,7 +155,7 @@ export function encodeBatchHeader(
   view.setUint32(offset + 28, crc32c(bytes, offset, offset + 28), true);
 }
 
-/** The batch header at an offset of a segment, or undefined if there is none that is whole. */
+/** Returns undefined if there is no valid batch header at the offset. */
 export function decodeBatchHeader(
   bytes: Uint8Array,
   view: DataView,
@@ -173,7 +173,10 @@ export function decodeBatchHeader(
   };
 }
 
-/** Term, length of the vote in UTF-16 code units (all ones for no vote), the units. Returns the bytes written. */
+/**
+ * Writes the term, the vote's length in UTF-16 code units (0xffffffff for no vote) and the vote. Returns the number of
+ * bytes written.
+ */
 export function encodeHardState(view: DataView, offset: number, state: HardState): number {
   const vote = state.votedFor ?? "";
   assert(vote.length <= MEMBER_ID_UNITS_MAX, "a member's id is too long", { units: vote.length });
@@ -185,18 +188,18 @@ export function encodeHardState(view: DataView, offset: number, state: HardState
   return 12 + 2 * vote.length;
 }
 
-/** What of a hard state is no number or name, as bits. */
+/** Returns the hard state's boolean fields as a bit mask. */
 export function hardStateFlags(state: HardState): number {
   return state.healing ? HEALING_FLAG : 0;
 }
 
-/** Index and term; zeros where nothing is known. */
+/** Writes the index and term at which the log ended before it was corrupted, or zeros if unknown. */
 export function encodeLostEnd(view: DataView, offset: number, { lostEnd }: HardState): void {
   setUint53(view, offset, lostEnd?.index ?? 0);
   setUint53(view, offset + 8, lostEnd?.term ?? 0);
 }
 
-/** Hard state, its flags, and where the log ended before it was damaged. Returns the bytes written. */
+/** Writes the hard state, its flags and `lostEnd`. Returns the number of bytes written. */
 export function encodeHardStateRecord(view: DataView, offset: number, state: HardState): number {
   const bytes = encodeHardState(view, offset, state);
   view.setUint32(offset + bytes, hardStateFlags(state), true);
@@ -204,7 +207,7 @@ export function encodeHardStateRecord(view: DataView, offset: number, state: Har
   return bytes + 20;
 }
 
-/** Only for bytes whose checksum was found right. Records written by early builds end before `lostEnd`. */
+/** The checksum must already be verified. Records written by early builds end before `lostEnd`. */
 export function decodeHardStateRecord(view: DataView, offset: number, bytes: number): HardState {
   const units = view.getUint32(offset + 8, true);
   const end = 12 + (units === NO_VOTE ? 0 : 2 * units);
@@ -212,7 +215,10 @@ export function decodeHardStateRecord(view: DataView, offset: number, bytes: num
   return decodeHardState(view, offset, flags, bytes >= end + 20 ? offset + end + 4 : undefined);
 }
 
-/** Only for bytes whose checksum was found right. @param lostEndAt undefined where there is no place for it */
+/**
+ * The checksum must already be verified.
+ * @param lostEndAt undefined if the record has no such field
+ */
 export function decodeHardState(
   view: DataView,
   offset: number,
@@ -228,7 +234,7 @@ export function decodeHardState(
       : { lostEnd: { index: asIndex(lost), term: asTerm(getUint53(view, lostEndAt + 8)) } };
   const units = view.getUint32(offset + 8, true);
   if (units === NO_VOTE) return { term, votedFor: null, healing, ...end };
-  assert(units <= MEMBER_ID_UNITS_MAX, "a checked hard state is not well formed", { units });
+  assert(units <= MEMBER_ID_UNITS_MAX, "malformed hard state with a valid checksum", { units });
   let vote = "";
   for (let unit = 0; unit < units; unit++) {
     vote += String.fromCharCode(view.getUint16(offset + 12 + 2 * unit, true));
@@ -242,7 +248,7 @@ export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
   return true;
 }
 
-/** How many of the sectors that begin in [start, end) hold only zeros; the last one may be cut short by `end`. */
+/** Counts the all-zero sectors that start in [start, end). `end` may cut the last one short. */
 export function countZeroSectors(bytes: Uint8Array, start: number, end: number): number {
   let count = 0;
   for (let at = start; at < end; at += SECTOR_BYTES) {

@@ -1,5 +1,5 @@
-// The group that the log belongs to, as its owner says: a name that is still known when the log itself is damaged. One sector,
-// replaced as a whole; one that cannot be read says nothing. What the name means is not the log's.
+// Stores the id of the log's Raft group in a separate one-sector file, so that it survives log corruption. The file is
+// replaced atomically and ignored if unreadable. The log treats the id as opaque.
 import { encodedOf } from "../kernel/encoded.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
@@ -18,7 +18,7 @@ export function groupPath(directory: string): string {
   return `${directory}/group`;
 }
 
-/** Undefined if there is none, or none that can be read. */
+/** Returns undefined if the file is missing or unreadable. */
 export async function readGroupFile(disk: Disk, directory: string): Promise<string | undefined> {
   try {
     const bytes = await disk.read(groupPath(directory));

@@ -1,6 +1,6 @@
-// Term, vote and healing once more, beside the log, in two checksummed slots that are written in turn: one bad sector
-// cannot make a member forget its vote. A slot also says how far the log was durable when it was written, so that an
-// end of the log that is gone without a trace is noticed. What a loss means is judged in open.ts.
+// A second copy of the hard state (term, vote and repair flag), in two checksummed slots that are written alternately.
+// One bad sector therefore cannot make a member forget its vote. Each slot also records the durable end of the log, so
+// that a silently truncated log is detected (see open.ts).
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
@@ -18,16 +18,16 @@ import {
 import { salvage } from "./salvage.ts";
 import type { HardState } from "./types.ts";
 
-/** A place up to which the log was durable. Sequence 0: nothing is said. */
+/** A position up to which the log was durable. Sequence 0 means unknown. */
 export interface DurableEnd {
-  /** Of the newest segment. */
+  /** The sequence number of the newest segment. */
   readonly sequence: number;
-  /** Bytes of that segment. */
+  /** The byte offset in that segment. */
   readonly offset: number;
 }
 
 export interface HardStateSlot {
-  /** Grows by one with each write. */
+  /** Incremented on each write. */
   readonly number: number;
   readonly hardState: HardState;
   readonly end: DurableEnd;
@@ -35,14 +35,14 @@ export interface HardStateSlot {
 
 export interface FoundHardState {
   readonly newest: HardStateSlot | undefined;
-  /** Both slots are as they were written, so that `newest` is the newest that was ever durable. */
+  /** True if both slots are valid, which guarantees that `newest` is the last durable write. */
   readonly isWhole: boolean;
 }
 
 export const NO_END: DurableEnd = { sequence: 0, offset: 0 };
 export const HARD_STATE_FILE_NAME = "hard-state";
 
-/** Far enough apart for the sectors of any disk. */
+/** Puts the slots in different physical sectors on any disk. */
 const SLOT_DISTANCE_BYTES = 4096;
 const SLOT_VERSION = 1;
 const MAGIC_LOW = 0x55504554;
@@ -54,7 +54,7 @@ export function hardStatePath(directory: string): string {
   return `${directory}/${HARD_STATE_FILE_NAME}`;
 }
 
-/** What the file says; nothing if there is none. A slot that cannot be read is none. Changes nothing. Rejects with UnsupportedLogFormat. */
+/** Reads the valid slots without modifying the file. A missing file has none. Rejects with UnsupportedLogFormatError. */
 export async function readHardStateFile(disk: Disk, directory: string): Promise<FoundHardState> {
   const path = hardStatePath(directory);
   const bytes = (await salvage(disk, path))?.bytes;
@@ -65,7 +65,7 @@ export async function readHardStateFile(disk: Disk, directory: string): Promise<
   return { newest: whole[0], isWhole: whole.length === 2 };
 }
 
-/** The file while a log is open. Writes are made one after the other by its owner. */
+/** The hard state file of an open log. The owner must serialize writes. */
 export class HardStateFile {
   readonly #file: DiskFile;
   #number: number;
@@ -78,7 +78,7 @@ export class HardStateFile {
     this.#hardState = hardState;
   }
 
-  /** Opens or makes the file; `writeBoth` is to follow. */
+  /** Opens or creates the file. Call `writeBoth` next. */
   static async open(
     disk: Disk,
     directory: string,
@@ -90,12 +90,12 @@ export class HardStateFile {
     return new HardStateFile(file, found.newest?.number ?? 0, hardState);
   }
 
-  /** What was written last. */
+  /** The last hard state written. */
   get hardState(): HardState {
     return this.#hardState;
   }
 
-  /** Durable when it resolves; the slot of the write before stays as it is. */
+  /** Overwrites the older slot. Durable when it resolves. */
   async write(hardState: HardState, end: DurableEnd): Promise<void> {
     this.#number += 1;
     this.#hardState = hardState;
@@ -105,17 +105,17 @@ export class HardStateFile {
     await this.#file.sync();
   }
 
-  /** After a start: whatever the slots held, both are good again. */
+  /** Rewrites both slots at startup, which repairs a corrupt one. */
   async writeBoth(hardState: HardState, end: DurableEnd): Promise<void> {
     await this.write(hardState, end);
     await this.write(hardState, end);
   }
 
-  /** The log has become durable up to there. */
+  /** Records a new durable end of the log. */
   async advance(end: DurableEnd): Promise<void> {
     assert(
       end.sequence > this.#end.sequence || end.offset >= this.#end.offset,
-      "the durable end of a log goes backwards",
+      "the durable end of the log moved backwards",
       { ...end },
     );
     await this.write(this.#hardState, end);

@@ -1,4 +1,4 @@
-// The durable log: what other rooms may use of it. Format: docs/log-format.md.
+// The public interface of the write-ahead log (WAL) and its snapshots. The format is in docs/log-format.md.
 export type { ArchiveOptions } from "./archive.ts";
 export type { ArchiveHealth } from "./archive-health.ts";
 export { crc32c } from "./crc32c.ts";

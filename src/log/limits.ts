@@ -1,21 +1,24 @@
-// Every bound of the log in one place.
+// The log's limits and their defaults.
 
 export interface LogLimits {
   /** A segment is closed before it would grow beyond this. */
   readonly segmentBytesMax: number;
-  /** Payload of one entry. */
+  /** The payload limit of one entry. */
   readonly entryBytesMax: number;
-  /** Records gathered for one write and one sync. At least one entry of the greatest size must fit. */
+  /** The limit on records per write and fsync. Must fit the largest entry. */
   readonly batchBytesMax: number;
-  /** Appended but not yet durable; more than this is the caller's error, who must watch `pendingBytes`. */
+  /**
+   * The limit on bytes that are appended but not yet durable. Exceeding it is a bug: the user of the log must watch
+   * `pendingBytes`.
+   */
   readonly pendingBytesMax: number;
-  /** Zeros written ahead of the end, so that most syncs need not change the file's size; 0 writes none ahead. */
+  /** Zeros are preallocated so that most fsyncs need not update the file size. 0 disables preallocation. */
   readonly preallocateBytes: number;
-  /** Content of one checksummed block of a snapshot; also the unit in which it is read. */
+  /** The payload size of a checksummed snapshot block, which is also the unit of reading. */
   readonly snapshotBlockBytes: number;
-  /** Newest snapshots that are kept. */
+  /** The number of snapshots to retain. */
   readonly snapshotsKept: number;
-  /** Newest files that are kept of those put aside because they were damaged. */
+  /** The number of quarantined corrupt files to retain. */
   readonly damagedFilesKept: number;
 }
 
@@ -32,22 +35,22 @@ export const DEFAULT_LOG_LIMITS: LogLimits = {
   damagedFilesKept: 16,
 };
 
-/** UTF-16 code units of a member's id: it has to fit into a segment's header. */
+/** The length limit of a member id in UTF-16 code units. The id must fit in a segment header. */
 export const MEMBER_ID_UNITS_MAX = 200;
 
-/** Of a file that the device cannot read as a whole so much is read at once, to find the place. */
+/** After a read error, a file is read in blocks of this size to locate the bad block. */
 export const UNREADABLE_PIECE_BYTES = 4096;
-/** How often one such piece is tried before it counts as lost. */
+/** Read attempts per block before it counts as lost. */
 export const UNREADABLE_TRIES_MAX = 3;
 
-/** Characters of the name of the group that a log belongs to. */
+/** The length limit of a Raft group id. */
 export const GROUP_CHARACTERS_MAX = 64;
 
-/** What the archive and an exported file compress at once. */
+/** The chunk size for compressing archived and exported files. */
 export const PACKED_PIECE_BYTES = MIB;
-/** An archive that failed is tried again after so long at first, then after twice as long each time … */
+/** The initial retry delay of the archive. It doubles after each failure. */
 export const ARCHIVE_RETRY_MS_MIN = 1000;
-/** … up to this. */
+/** The maximum retry delay of the archive. */
 export const ARCHIVE_RETRY_MS_MAX = 300_000;
-/** A compressed piece is never longer, whatever it held. */
+/** The upper bound on a chunk's size after compression. */
 export const PACKED_PIECE_BYTES_MAX = 2 * MIB;

@@ -1,4 +1,4 @@
-// The log of one member: appends, snapshots and the removal of what snapshots made superfluous. Opening is in open.ts.
+// One member's log: appends, snapshots and compaction. See open.ts for startup.
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { asIndex } from "../kernel/ids.ts";
@@ -18,10 +18,10 @@ import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 import type { HardState, HardStateUpdate, LogEntry, LogPoint, SnapshotMeta } from "./types.ts";
 
 export interface AppendRequest {
-  /** Indices ascending by one. The first may be at or below the end: it replaces what is there and all after it. */
+  /** Consecutive entries. If the first index is already in the log, that entry and all later ones are replaced. */
   readonly entries?: readonly LogEntry[];
   readonly hardState?: HardStateUpdate;
-  /** The cluster has committed up to there; `OpenedLog.commit` says it after a restart. A lower one than before is passed over. */
+  /** The commit index, returned as `OpenedLog.commit` after a restart. Ignored if it is lower than the previous one. */
   readonly commit?: LogIndex;
 }
 
@@ -34,11 +34,11 @@ export interface LogParts {
   readonly position: Position;
   readonly writer: SegmentWriter;
   readonly snapshots: Snapshots;
-  /** Takes what is compacted away; without one it is deleted. */
+  /** Receives compacted segments. Without an archive they are deleted. */
   readonly archive: Archive | undefined;
 }
 
-/** One member's log. After a LogFailure every call fails: the process must end (design, invariant 1). */
+/** After a LogIoError every call fails, and the process must exit (design invariant 1). */
 export class Log {
   readonly #parts: LogParts;
   readonly #exclusively = oneAtATime();
@@ -47,12 +47,12 @@ export class Log {
     this.#parts = parts;
   }
 
-  /** Of the last entry appended, durable or not; the snapshot's if there are no entries after it. */
+  /** The index of the last appended entry, durable or not, or the snapshot's index if no entry follows it. */
   get lastIndex(): LogIndex {
     return this.#parts.position.last;
   }
 
-  /** The term of an appended entry, or of the point before the first; undefined if the index is not in the log. */
+  /** Returns the term of an entry or of the position just before the first entry, and undefined for other indexes. */
   termAt(index: LogIndex): Term | undefined {
     return this.#parts.position.termAt(index);
   }
@@ -61,7 +61,7 @@ export class Log {
     return this.#parts.snapshots.newest;
   }
 
-  /** Bytes appended but not yet durable: the caller's measure for flow control. */
+  /** Bytes appended but not yet durable. Used for flow control. */
   get pendingBytes(): number {
     return this.#parts.writer.pendingBytes;
   }
@@ -71,8 +71,8 @@ export class Log {
   }
 
   /**
-   * Resolves when all of it is durable; appends become durable in the order of the calls. The payloads are copied
-   * before this returns. Rejects with LogFailure. An empty request waits for all that was appended before.
+   * Resolves when the request is durable. Appends become durable in call order, so an empty request waits for all
+   * earlier ones. Payloads are copied before this returns. Rejects with LogIoError.
    */
   append(request: AppendRequest): Promise<void> {
     const entries = request.entries ?? [];
@@ -81,8 +81,8 @@ export class Log {
   }
 
   /**
-   * Writes a snapshot that replaces the entries up to and including the point; the entries stay until `compact`.
-   * Rejects with LogFailure, or with whatever `chunks` threw, and then nothing has changed.
+   * Writes a snapshot that covers the entries up to and including `point`. The entries remain until `compact`. Rejects
+   * with LogIoError, or with an error from `chunks`, in which case nothing has changed.
    */
   async writeSnapshot(
     point: LogPoint,
@@ -92,33 +92,40 @@ export class Log {
     return this.#parts.snapshots.write(point, chunks);
   }
 
-  /** Begins to take a snapshot streamed by the leader. After `finish` call `resetTo`. */
+  /** Starts receiving a snapshot from the leader. Call `resetTo` after `finish`. */
   async beginSnapshotReceive(point: LogPoint): Promise<SnapshotSink> {
     this.#checkAlive();
     return this.#parts.snapshots.beginReceive(point);
   }
 
-  /** The newest snapshot, for reading in order or at random; undefined if there is none. The caller closes it. */
+  /** Opens the newest snapshot, if any, for sequential or random reads. The reader must be closed. */
   readSnapshot(): Promise<SnapshotReader | undefined> {
     return this.#parts.snapshots.read();
   }
 
-  /** Deletes the segments that hold only entries below `firstKept`, which may be one after the snapshot at most. */
+  /**
+   * Removes the segments that contain only entries below `firstRetained`, which must be at most the snapshot's index
+   * plus one.
+   */
   compact(firstKept: LogIndex): Promise<void> {
     const covered = this.snapshot?.index ?? 0;
-    assert(firstKept <= covered + 1, "only what a snapshot covers may go", { firstKept, covered });
+    assert(firstKept <= covered + 1, "cannot compact entries that no snapshot covers", {
+      firstKept,
+      covered,
+    });
     return this.#removeSegments((segment) => segment.maxIndex < firstKept);
   }
 
   /**
-   * Notes beside the log which group it belongs to: that is known also when the log is damaged. Durable when it resolves;
-   * calls are made one after the other. @param name printable ASCII, 1 to GROUP_CHARACTERS_MAX characters
+   * Records the log's Raft group in a separate file that survives log corruption. Durable when it resolves. Calls must
+   * not overlap.
+   * @param name printable ASCII, 1 to GROUP_CHARACTERS_MAX characters
    */
   writeGroup(name: string): Promise<void> {
-    assert(isGroupName(name), "a group has a short name", { name });
+    assert(isGroupName(name), "invalid group id", { name });
     this.#checkAlive();
     const { disk, directory } = this.#parts;
-    return this.#guard("noting the group", () => writeGroupFile(disk, directory, name));
+    return this.#guard("group file write", () => writeGroupFile(disk, directory, name));
   }
 
   /** Undefined without an archive. */
@@ -126,18 +133,18 @@ export class Log {
     return this.#parts.archive?.health;
   }
 
-  /** Resolves when all that was compacted away so far is compressed in the archive, if there is one that works. */
+  /** Resolves when the archive, if there is a healthy one, has compressed all segments compacted so far. */
   async archived(): Promise<void> {
     await this.#parts.archive?.settled();
   }
 
   /**
-   * After the newest snapshot was installed from a leader: drops all entries, unless the log has the snapshot's last
-   * entry with the same term; then the entries after it stay (Raft paper, figure 13, steps 6 and 7).
+   * Call after installing a snapshot from the leader. Discards all entries, unless the log contains the snapshot's last
+   * entry with the same term (Raft paper, figure 13, steps 6 and 7).
    */
   async resetTo(point: LogPoint): Promise<{ readonly keptEntries: boolean }> {
     const { index, term } = this.snapshot ?? { index: 0, term: 0 };
-    assert(index === point.index && term === point.term, "a reset to what is not the newest snapshot", {
+    assert(index === point.index && term === point.term, "the log can only be reset to the newest snapshot", {
       ...point,
     });
     if (this.#parts.position.termAt(point.index) === point.term) return { keptEntries: true };
@@ -146,7 +153,7 @@ export class Log {
     return { keptEntries: false };
   }
 
-  /** Waits for what was appended, marks the end as durable and closes the files. */
+  /** Waits for pending appends, records the durable end and closes the files. */
   async close(): Promise<void> {
     try {
       await this.#parts.writer.append([], undefined);
@@ -156,7 +163,7 @@ export class Log {
     }
   }
 
-  /** Oldest first, each durable before the next: what is left is always without gaps. The newest stays. */
+  /** Removes segments oldest first and syncs after each, so that a crash leaves no gap. Never removes the newest. */
   #removeSegments(isSuperfluous: (segment: Segment) => boolean): Promise<void> {
     const { segments, tracer } = this.#parts;
     return this.#exclusively(async () => {
@@ -194,7 +201,7 @@ export class Log {
     const first = entries[0];
     if (first === undefined) return;
     const covered = this.#covered();
-    assert(first.index > covered, "an entry that a snapshot covers is not to be replaced", {
+    assert(first.index > covered, "cannot replace an entry that a snapshot covers", {
       index: first.index,
       covered,
     });
@@ -205,15 +212,15 @@ export class Log {
     let term = position.termAt(first.index - 1) ?? 0;
     for (const [at, entry] of entries.entries()) {
       assert(entry.index === first.index + at, "entries are not in sequence", { index: entry.index });
-      assert(entry.term >= term, "terms of entries never fall", { index: entry.index, term: entry.term });
+      assert(entry.term >= term, "entry terms must not decrease", { index: entry.index, term: entry.term });
       assert(entry.payload.length <= limits.entryBytesMax, "an entry is too large", { index: entry.index });
       term = entry.term;
     }
   }
 
   /**
-   * The last entry that cannot change any more. A snapshot that a leader sent is the newest already before resetTo drops
-   * the entries that it conflicts with or goes beyond; until then these may be replaced.
+   * Returns the last index that can no longer be replaced. A snapshot from the leader becomes the newest before
+   * `resetTo` discards the conflicting or outdated entries. Until then those entries may be replaced.
    */
   #covered(): LogIndex {
     const { position } = this.#parts;
@@ -225,10 +232,10 @@ export class Log {
   #nextHardState(next: HardStateUpdate | undefined): HardState | undefined {
     if (next === undefined) return undefined;
     const { term, votedFor, healing, lostEnd } = this.#parts.writer.hardState;
-    assert(next.term >= term, "the term never falls", { term, next: next.term });
+    assert(next.term >= term, "the term must not decrease", { term, next: next.term });
     assert((next.votedFor ?? "").length <= MEMBER_ID_UNITS_MAX, "a member's id is too long");
     if (next.term === term && votedFor !== null)
-      assert(next.votedFor === votedFor, "a vote stays for its term", { term });
+      assert(next.votedFor === votedFor, "the vote must not change within a term", { term });
     const heals = next.healing ?? healing;
     const end = heals && lostEnd !== undefined ? { lostEnd } : {};
     return { term: next.term, votedFor: next.votedFor, healing: heals, ...end };

@@ -1,5 +1,6 @@
-// Where a damaged log ended. Its records are chained, but each batch says on which one it follows, so what comes after a
-// damaged place can still be read. A member that knows its last entry can tell whether another log lacks nothing.
+// Finds the last entry of a corrupt log. Record checksums are chained, but each batch header stores its starting
+// checksum, so batches after the corruption are still readable. A member that knows its last entry can check whether
+// another log is at least as up to date.
 import type { Disk } from "../kernel/ports.ts";
 import type { FoundLog } from "./assess.ts";
 import { decodeBatchHeader, decodeSegmentHeader, SECTOR_BYTES, viewOf } from "./format.ts";
@@ -9,9 +10,9 @@ import { judgeTail, laterBatch } from "./tail.ts";
 import type { HardState, LogPoint } from "./types.ts";
 
 /**
- * The last entry that the log held before it was damaged, now or at an earlier start that it has not healed from.
- * Undefined if damage may have taken it.
- * @param known the hard state before this damage was noted
+ * Returns the last entry that the log contained before this corruption, or before an earlier one that is still being
+ * repaired. Returns undefined if that entry may itself be corrupt.
+ * @param known the hard state before this corruption was recorded
  */
 export async function lostEndOf(
   disk: Disk,
@@ -34,7 +35,7 @@ async function endOf(disk: Disk, { recovered, slots }: FoundLog): Promise<LogPoi
     : undefined;
 }
 
-/** @param durable bytes that were there for certain */
+/** @param durable the number of bytes known to have been durable */
 export function lastPointIn(bytes: Uint8Array, sequence: number, durable = 0): LogPoint | undefined {
   if (bytes.length < SECTOR_BYTES) return undefined;
   const decoded = decodeSegmentHeader(bytes);
@@ -56,7 +57,7 @@ export function lastPointIn(bytes: Uint8Array, sequence: number, durable = 0): L
     const end = scanSegment(bytes, sequence, chain, visitor, from);
     const isEnd = end.stop === undefined || judgeTail(bytes, sequence, end).kind !== "damage";
     if (isEnd) return end.offset >= durable ? last : undefined;
-    // What the damaged batch held is not known: only an entry after it tells where the log ended.
+    // The contents of the corrupt batch are unknown, so only a later entry can establish the end of the log.
     last = undefined;
     const next = laterBatch(bytes, sequence, end.offset + SECTOR_BYTES);
     const header = next === undefined ? undefined : decodeBatchHeader(bytes, viewOf(bytes), next);

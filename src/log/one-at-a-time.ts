@@ -1,6 +1,6 @@
-// Runs asynchronous actions one after the other, in the order in which they were given.
+// Runs asynchronous actions sequentially, in submission order.
 
-/** Runs the action after all earlier ones have ended, however they ended. */
+/** Runs the action after all earlier ones have settled. */
 export type OneAtATime = <Value>(action: () => Promise<Value>) => Promise<Value>;
 
 export function oneAtATime(): OneAtATime {

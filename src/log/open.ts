@@ -1,5 +1,5 @@
-// Opens a log: looks at everything first, refuses what is damaged without having changed anything, then repairs the
-// tail and makes sure that what is handed out is durable.
+// Opens a log. Scans the whole directory first, so that a corrupt log can be rejected unmodified. Then repairs the tail
+// and ensures that all returned data is durable.
 import { assert, InvariantError } from "../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile, Tracer } from "../kernel/ports.ts";
@@ -30,51 +30,59 @@ import type { HardState, LogEntry, LogPoint, Repair, SnapshotMeta } from "./type
 
 export interface OpenOptions {
   readonly disk: Disk;
-  /** The log's own folder; made if it is not there. */
+  /** The log's directory. Created if it does not exist. */
   readonly directory: string;
   readonly limits?: Partial<LogLimits>;
   readonly tracer?: Tracer;
-  /** Keeps what compaction removes; without it that is deleted. */
+  /** Archives compacted files. Without this option they are deleted. */
   readonly archive?: ArchiveOptions;
-  /** What to do if something durable is damaged or missing; "refuse" unless given. */
+  /** How to handle corrupt or missing durable data. Defaults to "refuse". */
   readonly repair?: RepairChoice | ((damaged: DamagedLog) => Promise<RepairChoice>);
 }
 
 /**
- * "cut": go back to what comes before the damage, put the rest aside and mark the member as healing, for whoever has
- * peers to make it good. "refuse": reject with LogDamage. "salvage": as "cut", also where the vote is lost; only for a
- * member whose cluster is begun anew, in which nobody remembers any vote.
+ * "refuse": reject with LogCorruptionError.
+ * "cut": truncate the log before the corruption, quarantine the rest and set the `healing` flag, so that peers repair
+ * the log.
+ * "salvage": like "cut", even if the vote is lost. Only safe in disaster recovery, where a new cluster starts without
+ * any votes.
  */
 export type RepairChoice = "refuse" | "cut" | "salvage";
 
-/** What can be read before anything is changed. */
+/** The readable part of a corrupt log, before any repair. */
 export interface DamagedLog {
   readonly damage: LogDamage;
-  /** Before the damage. */
+  /** The entries before the corruption. */
   readonly entries: readonly LogEntry[];
-  /** The newest good snapshot, opened; the caller closes it. */
+  /** Opens the newest valid snapshot. The reader must be closed. */
   readSnapshot(): Promise<SnapshotReader | undefined>;
 }
 
 export interface OpenedLog {
   readonly log: Log;
-  /** Term 0 and no vote in a new log. `healing` if what was acknowledged may be lost, now or at an earlier start. */
+  /**
+   * Term 0 and no vote in a new log. `healing` is set if acknowledged entries may have been lost, at this start or an
+   * earlier one.
+   */
   readonly hardState: HardState;
-  /** The newest good snapshot. */
+  /** The newest valid snapshot. */
   readonly snapshot: SnapshotMeta | undefined;
   /**
-   * All entries that are still there, contiguous: from the one after the snapshot at the latest, often from earlier.
-   * Their payloads are views of whole segments read into memory.
+   * All remaining entries, contiguous. They start right after the snapshot or earlier. Their payloads are views into
+   * whole segments that were read into memory.
    */
   readonly entries: readonly LogEntry[];
   readonly repaired: readonly Repair[];
-  /** How far the cluster had committed, as `append` was told last; never beyond the last entry. 0 if that is not known. */
+  /** The last commit index passed to `append`, capped at the last entry. 0 if unknown. */
   readonly commit: LogIndex;
-  /** What `Log.writeGroup` wrote last; undefined if nothing was, or it cannot be read. */
+  /** The last value passed to `Log.writeGroup`, or undefined if it is missing or unreadable. */
   readonly group: string | undefined;
 }
 
-/** Rejects with LogDamage, having changed nothing, or with LogFailure. One process may have a log open at a time. */
+/**
+ * Rejects with LogCorruptionError, leaving the files unmodified, or with LogIoError. Only one process may have a log
+ * open.
+ */
 export async function openLog(options: OpenOptions): Promise<OpenedLog> {
   try {
     return await open(options);
@@ -95,7 +103,8 @@ async function open(options: OpenOptions): Promise<OpenedLog> {
   const known = newestHardState(found, damage, choice === "salvage");
   const hardState = damage === undefined ? known : await healingFrom(disk, found, known);
   const hardStateFile = await HardStateFile.open(disk, directory, found.slots, hardState);
-  // Before anything is cut: from here on nobody takes what is left for all that there was.
+  // Persist the repair flag before truncating, so that after a crash the shorter log is not mistaken for a complete
+  // one.
   if (damage !== undefined) await hardStateFile.writeBoth(hardState, NO_END);
   const mended = await mend(disk, found, damage, limits.damagedFilesKept);
   const place = { disk, directory, limits, tracer };
@@ -109,7 +118,7 @@ async function healingFrom(disk: Disk, found: FoundLog, known: HardState): Promi
   return { term, votedFor, healing: true, ...(lostEnd === undefined ? {} : { lostEnd }) };
 }
 
-/** Everything in the folder, and whether it is whole. */
+/** Reads and verifies every file in the directory. */
 async function look(disk: Disk, directory: string): Promise<FoundLog> {
   const slots = await readHardStateFile(disk, directory);
   const snapshots = await findSnapshot(disk, directory);
@@ -117,7 +126,7 @@ async function look(disk: Disk, directory: string): Promise<FoundLog> {
   return { directory, snapshots, recovered: await recoverSegments(disk, directory), slots, group };
 }
 
-/** Rejects with the damage unless it is to be cut away. */
+/** Rejects with the corruption error if the choice is "refuse". */
 async function chosen(options: OpenOptions, found: FoundLog, damage: LogDamage): Promise<RepairChoice> {
   const { disk, directory, repair = "refuse" } = options;
   const { newest } = found.snapshots;
@@ -132,12 +141,12 @@ async function chosen(options: OpenOptions, found: FoundLog, damage: LogDamage):
 
 interface Mended {
   readonly recovered: Recovered;
-  /** The newest segment, to be gone on with. */
+  /** The newest segment, open for appending. */
   readonly file: DiskFile | undefined;
   readonly repaired: readonly Repair[];
 }
 
-/** Puts aside what is damaged, cuts the tail, removes leftovers. */
+/** Quarantines corrupt files, truncates the tail and removes temporary files. */
 async function mend(
   disk: Disk,
   found: FoundLog,
@@ -177,7 +186,7 @@ async function start(
   await hardStateFile.writeBoth(hardState, sequence === undefined ? NO_END : { sequence, offset: end });
   const writer = new SegmentWriter(place, { ...recovered, hardState, hardStateFile, file });
   const dropped = conflicting(newest, recovered);
-  // Proves to the next start that all before it was durable.
+  // This batch proves to the next start that all earlier batches were durable.
   const isSame = isSameHardState(hardState, recovered.hardState);
   const begun = writer.append([], isSame ? undefined : hardState);
   await (dropped === undefined ? begun : Promise.all([begun, writer.reset(dropped)]));
@@ -207,7 +216,10 @@ function isSameHardState(a: HardState, b: HardState): boolean {
   return a.term === b.term && a.votedFor === b.votedFor && a.healing === b.healing && isSameEnd;
 }
 
-/** The snapshot, if the entries do not lead up to it: it was installed, but the process ended before resetTo. */
+/**
+ * Returns the snapshot's position if the entries do not match it. This happens after a crash between installing a
+ * snapshot and `resetTo`.
+ */
 function conflicting(snapshot: SnapshotMeta | undefined, recovered: Recovered): LogPoint | undefined {
   const { position } = recovered;
   if (snapshot === undefined) return undefined;
@@ -222,8 +234,8 @@ function skipped(found: FoundSnapshots): Repair[] {
 }
 
 /**
- * Cuts the tail, removes leftovers and opens the newest segment. Its last batch is written again: if its sync had
- * failed, reads would still find it in the operating system's cache, and a later sync would succeed without writing it.
+ * Truncates the tail, removes temporary files and opens the newest segment. The last batch is rewritten: if its fsync
+ * had failed, it could still be readable from the page cache, and a later fsync would succeed without writing it.
  */
 async function cutTail(disk: Disk, directory: string, recovered: Recovered): Promise<DiskFile | undefined> {
   await removeTemporaries(disk, directory);
@@ -244,13 +256,19 @@ async function cutTail(disk: Disk, directory: string, recovered: Recovered): Pro
 function checkedLimits(given: Partial<LogLimits>): LogLimits {
   const limits = { ...DEFAULT_LOG_LIMITS, ...given };
   const overhead = BATCH_HEADER_BYTES + SMALL_RECORD_BYTES_MAX;
-  assert(limits.entryBytesMax + overhead <= limits.batchBytesMax, "a batch must hold any entry", {
+  assert(limits.entryBytesMax + overhead <= limits.batchBytesMax, "the largest entry must fit in a batch", {
     ...limits,
   });
-  assert(limits.batchBytesMax + 2 * SECTOR_BYTES <= limits.segmentBytesMax, "a segment must hold any batch", {
+  assert(
+    limits.batchBytesMax + 2 * SECTOR_BYTES <= limits.segmentBytesMax,
+    "the largest batch must fit in a segment",
+    {
+      ...limits,
+    },
+  );
+  assert(limits.segmentBytesMax < 2 ** 32, "segment offsets must fit in 32 bits", { ...limits });
+  assert(limits.snapshotsKept >= 1 && limits.snapshotBlockBytes >= 1, "invalid snapshot limits", {
     ...limits,
   });
-  assert(limits.segmentBytesMax < 2 ** 32, "offsets in a segment have 32 bits", { ...limits });
-  assert(limits.snapshotsKept >= 1 && limits.snapshotBlockBytes >= 1, "limits of snapshots", { ...limits });
   return limits;
 }

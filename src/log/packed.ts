@@ -1,17 +1,17 @@
-// Bytes compressed in pieces, so that neither side ever holds more than one piece. Each piece is a frame of the
-// compressor's own format behind a zstd "skippable frame" (RFC 8878, section 3.1.2) of ours that holds lengths and a
-// checksum chained from piece to piece: with zstd the whole is a file that `zstd -d` reads as well.
+// Streaming compression in independent chunks, so that neither side buffers more than one chunk. Each compressed frame
+// is preceded by a zstd skippable frame (RFC 8878, section 3.1.2) with the lengths and a chained checksum. With zstd,
+// the result is also readable by `zstd -d`.
 import { crc32c } from "./crc32c.ts";
 import { LogDamage } from "./errors.ts";
 import { viewOf } from "./format.ts";
 import { PACKED_PIECE_BYTES, PACKED_PIECE_BYTES_MAX } from "./limits.ts";
 
-/** A port: compression belongs to the platform. Both calls work beside the caller's thread. */
+/** Implemented by the platform. Both methods run off the calling thread. */
 export interface Compressor {
-  /** Of files, with the dot; tells which compressor reads them. */
+  /** The file suffix, including the dot. Selects the compressor when reading. */
   readonly suffix: string;
   compress(piece: Uint8Array): Promise<Uint8Array>;
-  /** Rejects if the bytes are not what `compress` made, or make more than `bytesMax`. */
+  /** Rejects if the input is invalid or decompresses to more than `bytesMax`. */
   decompress(packed: Uint8Array, bytesMax: number): Promise<Uint8Array>;
 }
 
@@ -19,14 +19,14 @@ const SKIPPABLE_MAGIC = 0x184d2a5e;
 const HEAD_BYTES = 24;
 const PAYLOAD_BYTES = HEAD_BYTES - 8;
 
-/** Gathers bytes into pieces and gives them out packed. */
+/** Buffers bytes into chunks and writes each chunk compressed. */
 export class Packer {
   readonly #compressor: Compressor;
   readonly #out: (bytes: Uint8Array) => Promise<void>;
   readonly #piece = new Uint8Array(PACKED_PIECE_BYTES);
   #filled = 0;
   #chain = 0;
-  /** Given out so far. */
+  /** Bytes written so far. */
   bytes = 0;
 
   constructor(compressor: Compressor, out: (bytes: Uint8Array) => Promise<void>) {
@@ -44,7 +44,7 @@ export class Packer {
     }
   }
 
-  /** The last piece, and the mark without which the whole counts as cut short. */
+  /** Writes the last chunk and the end marker. A stream without the marker counts as truncated. */
   async finish(): Promise<void> {
     if (this.#filled > 0) await this.#flush();
     await this.#put(new Uint8Array(0), 0);
@@ -71,10 +71,10 @@ export class Packer {
   }
 }
 
-/** Reads at a place; shorter at the end. */
+/** Reads at an offset. Returns fewer bytes at the end of the file. */
 export type ReadAt = (offset: number, length: number) => Promise<Uint8Array>;
 
-/** The pieces in order, from `start` on. Rejects with LogDamage unless every byte is as it was packed. */
+/** Yields the decompressed chunks from offset `start`. Rejects with LogCorruptionError if any byte has changed. */
 export async function* unpack(
   file: string,
   readAt: ReadAt,
@@ -87,7 +87,8 @@ export async function* unpack(
     const packedBytes = checkedLength(file, at, head);
     const whole = await readAt(at, HEAD_BYTES + packedBytes);
     const view = viewOf(whole);
-    if (whole.length < HEAD_BYTES + packedBytes) throw new LogDamage(file, at, "it ends within a piece");
+    if (whole.length < HEAD_BYTES + packedBytes)
+      throw new LogDamage(file, at, "the file ends in the middle of a chunk");
     chain = checksum(whole, view, chain);
     if (chain !== view.getUint32(20, true)) throw new LogDamage(file, at, "a checksum does not match");
     const rawBytes = view.getUint32(12, true);
@@ -98,13 +99,12 @@ export async function* unpack(
 }
 
 function checkedLength(file: string, at: number, head: Uint8Array): number {
-  if (head.length < HEAD_BYTES) throw new LogDamage(file, at, "it ends without its last mark");
+  if (head.length < HEAD_BYTES) throw new LogDamage(file, at, "the end marker is missing");
   const view = viewOf(head);
   if (view.getUint32(0, true) !== SKIPPABLE_MAGIC || view.getUint32(4, true) !== PAYLOAD_BYTES)
-    throw new LogDamage(file, at, "there is no piece where one should begin");
+    throw new LogDamage(file, at, "invalid chunk header");
   const packedBytes = view.getUint32(8, true);
-  if (packedBytes > PACKED_PIECE_BYTES_MAX)
-    throw new LogDamage(file, at, "a piece is longer than any can be");
+  if (packedBytes > PACKED_PIECE_BYTES_MAX) throw new LogDamage(file, at, "a chunk exceeds the size limit");
   return packedBytes;
 }
 
@@ -116,11 +116,11 @@ async function unpackOne(
   rawBytes: number,
 ): Promise<Uint8Array> {
   const raw = await compressor.decompress(packed, PACKED_PIECE_BYTES).catch(() => undefined);
-  if (raw?.length !== rawBytes) throw new LogDamage(file, at, "a piece does not decompress");
+  if (raw?.length !== rawBytes) throw new LogDamage(file, at, "a chunk cannot be decompressed");
   return raw;
 }
 
-/** Over lengths and content, seeded with the piece before. */
+/** Covers the lengths and the content, and is seeded with the previous chunk's checksum. */
 function checksum(whole: Uint8Array, view: DataView, chain: number): number {
   view.setUint32(16, 0, true);
   return crc32c(whole, HEAD_BYTES, whole.length, crc32c(whole, 8, 20, chain));

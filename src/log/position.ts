@@ -1,4 +1,4 @@
-// Where the log begins and ends, and the term of every index between, in memory proportional to the number of terms.
+// Tracks the log's index range and the term of every index, in memory proportional to the number of terms.
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { asIndex, asTerm } from "../kernel/ids.ts";
@@ -9,7 +9,7 @@ interface TermRun {
   readonly term: Term;
 }
 
-/** The indices in (base, last] and their terms. Belongs to one owner, who appends and resets. */
+/** The indexes in (base, last] and their terms. */
 export class Position {
   #base: number;
   #baseTerm: Term | undefined;
@@ -35,7 +35,7 @@ export class Position {
     return this.termAt(this.#last) ?? asTerm(0);
   }
 
-  /** Undefined if the index is not in the log (or is the base, and the base's term is not known). */
+  /** Returns undefined if the index is not in the log, or if it is the base and the base's term is unknown. */
   termAt(index: number): Term | undefined {
     if (index > this.#last) return undefined;
     if (index <= this.#base) return index === this.#base ? this.#baseTerm : undefined;
@@ -44,7 +44,7 @@ export class Position {
     return this.#runs[at]?.term;
   }
 
-  /** Takes an entry; one at or below the end replaces what is there and all after it. */
+  /** If the index is already in the log, replaces that entry and drops all later ones. */
   append(index: LogIndex, term: Term): void {
     assert(index <= this.#last + 1, "an entry leaves a gap", { index, last: this.#last });
     if (index <= this.#base) this.#moveBaseBelow(index);
@@ -53,7 +53,7 @@ export class Position {
     this.#last = index;
   }
 
-  /** Drops all entries; the log goes on after this point. */
+  /** Drops all entries. The log continues after `point`. */
   reset(point: LogPoint): void {
     this.#base = point.index;
     this.#baseTerm = point.term;
@@ -61,7 +61,7 @@ export class Position {
     this.#runs = [];
   }
 
-  /** While recovering, the oldest segment kept may hold a replacement that reaches back before its own start. */
+  /** During recovery, the oldest remaining segment may replace entries from before its own first index. */
   #moveBaseBelow(index: number): void {
     this.#base = index - 1;
     this.#baseTerm = index === 1 ? asTerm(0) : undefined;

@@ -1,5 +1,4 @@
-// Files that are damaged are kept for a while under another name, so that an operator can look at them. Nothing reads
-// them again.
+// Quarantines corrupt files by renaming them, so that an operator can inspect them. Tepui never reads them again.
 
 import { maxOf } from "../kernel/lists.ts";
 import type { Disk } from "../kernel/ports.ts";
@@ -7,7 +6,7 @@ import { salvage } from "./salvage.ts";
 
 const SUFFIX = ".damaged";
 
-/** Names for files that are put aside, and the bound on how many are kept. Belongs to one opening of a log. */
+/** Numbers the quarantined files and limits how many are retained. Used once per `openLog` call. */
 export class PutAside {
   readonly names: string[] = [];
   readonly #disk: Disk;
@@ -25,12 +24,12 @@ export class PutAside {
     return new PutAside(disk, directory, maxOf(numbers, 0));
   }
 
-  /** Durable only after the folder is synced. */
+  /** Durable only after the directory is synced. */
   async file(path: string): Promise<void> {
     await this.#disk.rename(path, this.#name(path));
   }
 
-  /** A durable copy; the file itself stays. */
+  /** Quarantines a durable copy and leaves the original in place. */
   async copy(path: string): Promise<void> {
     const found = await salvage(this.#disk, path);
     const copy = await this.#disk.open(this.#name(path));
@@ -40,7 +39,7 @@ export class PutAside {
     await this.#disk.syncDirectory(this.#directory);
   }
 
-  /** Syncs the folder, and removes the oldest of what was put aside beyond `kept`. */
+  /** Syncs the directory and deletes all but the newest `retainCount` quarantined files. */
   async end(kept: number): Promise<void> {
     await this.#disk.syncDirectory(this.#directory);
     const all = (await this.#disk.list(this.#directory)).filter((name) => numberOf(name) > 0);
@@ -56,7 +55,7 @@ export class PutAside {
   }
 }
 
-/** `<name>.<number>.damaged`; 0 for any other name. */
+/** Returns the number in `<name>.<number>.damaged`, or 0 for any other name. */
 function numberOf(name: string): number {
   const parts = /\.(\d{1,9})\.damaged$/.exec(name);
   return parts === null ? 0 : Number(parts[1]);

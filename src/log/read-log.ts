@@ -1,4 +1,4 @@
-// Reads a log without opening it: for tools, also while a master writes to it. Changes nothing on the disk.
+// Read-only access to a log for tools. Safe to use while a master is writing.
 import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import type { ArchivedFile } from "./archive-store.ts";
@@ -17,9 +17,9 @@ import { listSnapshots, snapshotPath } from "./snapshot-store.ts";
 import { laterBatch } from "./tail.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
 
-/** One thing found, in the order of writing. An entry may be replaced by a later one with the same or a lower index. */
+/** Records are returned in write order. A later entry with the same or a lower index replaces an earlier one. */
 export type LogRecord =
-  /** All snapshots come first, oldest first; their content is not checked. */
+  /** Snapshots come first, oldest first. Their content is not verified. */
   | {
       readonly kind: "snapshot";
       readonly file: string;
@@ -30,31 +30,31 @@ export type LogRecord =
       readonly kind: "segment";
       readonly file: string;
       readonly header: SegmentHeader;
-      /** Uncompressed. */
+      /** The uncompressed size. */
       readonly bytes: number;
       readonly isArchived: boolean;
     }
   | { readonly kind: "entry"; readonly entry: LogEntry }
   | { readonly kind: "hardState"; readonly hardState: HardState }
-  /** All entries before were dropped; the log goes on after this point. */
+  /** All earlier entries were discarded. The log continues after `point`. */
   | { readonly kind: "reset"; readonly point: LogPoint }
-  /** The cluster had committed up to there. */
+  /** The commit index at that time. */
   | { readonly kind: "commit"; readonly index: LogIndex }
-  /** In the archive: that segment ends here, and the next one follows. In the log itself: always the last one. */
+  /** Corruption. In the archive, reading continues with the next segment. In the live log, it stops. */
   | { readonly kind: "damage"; readonly file: string; readonly offset: number; readonly why: string };
 
 export interface ReadOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Those of the archive's files; without any the archive is passed over. */
+  /** The compressors for archived files. Without any, the archive is skipped. */
   readonly compressors?: readonly Compressor[];
-  /** Segments that end before this entry are passed over; what is read may begin before it all the same. */
+  /** Skips segments that end before this index. The first records may still precede it. */
   readonly from?: number;
 }
 
 /**
- * Everything that is in a log's folder and its archive. An unfinished tail ends it quietly; so does a segment that is
- * removed while it is read. Rejects with LogDamage if a segment is missing between others.
+ * Yields all records of a log and its archive. A torn tail or a concurrently removed segment ends the iteration without
+ * an error. Rejects with LogCorruptionError if there is a gap between segments.
  */
 export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, void, undefined> {
   const { disk, directory, compressors = [], from = 0 } = options;
@@ -65,7 +65,7 @@ export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, 
   const segments = await listTwice(disk, directory);
   const first = segments[0]?.sequence ?? Number.POSITIVE_INFINITY;
   const continuity = new Continuity();
-  // What was moved between the two listings would be missing: it is looked for again.
+  // List the archive again to find segments that were moved there between the two listings.
   const known = compressors.length === 0 ? [] : (await listArchive(disk, directory)).files;
   const old = known.filter(({ kind, order }) => kind === "segment" && order < first);
   const begin = holderOf(from, [
@@ -76,7 +76,7 @@ export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, 
   yield* readSegments(disk, segments.slice(Math.max(0, begin - old.length)), continuity);
 }
 
-/** Position of the last segment that began no later than with that entry: those before it ended before. */
+/** Returns the position of the last segment whose first index is at most `index`. */
 function holderOf(index: number, firstIndexes: readonly number[]): number {
   return Math.max(
     0,
@@ -85,8 +85,8 @@ function holderOf(index: number, firstIndexes: readonly number[]): number {
 }
 
 /**
- * A snapshot that `readLog` told of, opened; undefined if it has gone away. The caller closes it. Rejects with
- * LogDamage.
+ * Opens a snapshot that `readLog` reported, or returns undefined if it has been deleted. The reader must be closed.
+ * Rejects with LogCorruptionError.
  */
 export async function openSnapshot(
   { disk, directory, compressors = [] }: ReadOptions,
@@ -132,7 +132,7 @@ async function* readArchivedSegment(
   }
 }
 
-/** The archive may have compressed the file since it was listed: then it has another name. */
+/** Reads an archived file that may have been compressed, and therefore renamed, since it was listed. */
 async function readMoving(
   disk: Disk,
   directory: string,
@@ -157,7 +157,7 @@ async function* readSegments(
     const isNewest = at === segments.length - 1;
     const read = readSalvaged(path, sequence, salvaged, isNewest);
     const broken = continuity.check(path, sequence, read);
-    // Before the segment's own records: they do not follow those before.
+    // Report a discontinuity before the segment's own records.
     yield* broken;
     if (broken.length > 0) return;
     yield* read.records;
@@ -165,7 +165,7 @@ async function* readSegments(
   }
 }
 
-/** Ends with damage where the device cannot read on. */
+/** Ends with a corruption record at the first unreadable offset. */
 function readSalvaged(
   path: string,
   sequence: number,
@@ -180,11 +180,11 @@ function readSalvaged(
     records.filter(({ kind }) => kind !== "damage"),
     path,
     offset,
-    `it cannot be read: ${why}`,
+    `read error: ${why}`,
   );
 }
 
-/** A listing that overlaps with the removal of old segments may show a gap that is none. */
+/** A listing that races with compaction may show a false gap, so retry once. */
 async function listTwice(disk: Disk, directory: string): Promise<readonly Segment[]> {
   try {
     return await listSegments(disk, directory);
@@ -197,17 +197,17 @@ async function listTwice(disk: Disk, directory: string): Promise<readonly Segmen
 interface ReadSegment {
   readonly records: readonly LogRecord[];
   readonly goOn: boolean;
-  /** Checksum of the last record; undefined if the segment is not whole. */
+  /** The checksum of the last record, or undefined if the segment is incomplete. */
   readonly chain: number | undefined;
 }
 
-/** Each segment's header says where the one before ended. */
+/** Checks each segment's header against the end of the previous segment. */
 class Continuity {
   #sequence = 0;
   #chain: number | undefined;
   #last = 0;
 
-  /** Nothing if the segment follows the one before, or if that is not known. */
+  /** Returns a corruption record if the segment provably does not continue the previous one. */
   check(file: string, sequence: number, { records, chain }: ReadSegment): readonly LogRecord[] {
     const [head] = records;
     if (head?.kind !== "segment") return [];
@@ -222,7 +222,7 @@ class Continuity {
       if (record.kind === "reset") this.#last = record.point.index;
     }
     if (!isNext || follows) return [];
-    const why = "the segment before it lacks records that were durable";
+    const why = "the previous segment is missing records that were durable";
     return [{ kind: "damage", file, offset: 40, why }];
   }
 }
@@ -236,7 +236,7 @@ function readSegment(
   if (bytes.length < SECTOR_BYTES || isZero(bytes, 0, SECTOR_BYTES))
     return isNewest
       ? { records: [], goOn: false, chain: undefined }
-      : damage([], file, 0, "it has no header");
+      : damage([], file, 0, "the segment has no header");
   const decoded = decodeSegmentHeader(bytes);
   if (decoded.kind === "unsupported")
     throw new UnsupportedLogFormat(file, decoded.version, SEGMENT_FORMAT_VERSION);
@@ -255,7 +255,9 @@ function readSegment(
   return damage(records, file, end.offset, why);
 }
 
-/** A reader may see any part of a write that is under way, so only a later batch proves damage in the newest one. */
+/**
+ * A reader can see any part of a write in progress, so only a later batch proves that the newest segment is corrupt.
+ */
 function mayBeUnfinished(bytes: Uint8Array, sequence: number, end: ScanEnd, isNewest: boolean): boolean {
   if (!isNewest) return isZero(bytes, end.offset, bytes.length);
   return laterBatch(bytes, sequence, end.offset + SECTOR_BYTES) === undefined;
@@ -265,7 +267,7 @@ function damage(records: readonly LogRecord[], file: string, offset: number, why
   return { records: [...records, { kind: "damage", file, offset, why }], goOn: false, chain: undefined };
 }
 
-/** A file of bytes that are all there; nothing writes to it. */
+/** A read-only file backed by a buffer. */
 function inMemory(bytes: Uint8Array): DiskFile {
   const nothing = async (): Promise<void> => undefined;
   return {

@@ -1,5 +1,5 @@
-// Rebuilds the log from the segments of a folder, without changing anything: what has to be cut is said in the result,
-// damage and what could be read before it as well.
+// Rebuilds the log from the segments in a directory, without modifying them. The result lists the repairs that are
+// needed, any corruption, and the data before it.
 
 import type { LogIndex } from "../kernel/ids.ts";
 import { asIndex, asTerm } from "../kernel/ids.ts";
@@ -24,43 +24,43 @@ import type { HardState, LogEntry, LogPoint, Repair } from "./types.ts";
 export interface Segment {
   readonly path: string;
   readonly sequence: number;
-  /** One more than the last index when it was begun, from its name. */
+  /** The log's last index plus one when the segment was created. Parsed from the file name. */
   readonly firstIndex: number;
-  /** The greatest index of an entry in it that a later reset has not made void; 0 if there is none. */
+  /** The highest entry index in the segment that no later reset has discarded, or 0. */
   maxIndex: number;
 }
 
 export interface Recovered {
   readonly segments: Segment[];
-  /** The next segment has one more. */
+  /** The next segment gets this sequence number plus one. */
   readonly lastSequence: number;
-  /** Bytes of the newest segment that hold whole batches. */
+  /** The offset after the last complete batch of the newest segment. */
   readonly end: number;
-  /** Bytes of the newest segment's file. */
+  /** The file size of the newest segment. */
   readonly fileBytes: number;
-  /** The last write to the newest segment: the only one that may not be durable. */
+  /** The last write to the newest segment, which is the only one that may not be durable. */
   readonly lastWrite: { readonly offset: number; readonly bytes: Uint8Array };
   readonly chain: number;
   readonly hardState: HardState;
-  /** How far the cluster had committed when that was last written; 0 if it never was. It may be beyond the last entry. */
+  /** The last commit index written, or 0. It may exceed the last entry's index. */
   readonly commit: LogIndex;
-  /** False if damage may have taken the newest record of it. */
+  /** False if the newest hard state record may have been lost to corruption. */
   readonly isHardStateKnown: boolean;
   readonly position: Position;
   readonly entries: LogEntry[];
-  /** The newest segment, if it was never begun durably: to be removed. */
+  /** The path of the newest segment if its first write never became durable. It must be removed. */
   readonly unborn: string | undefined;
   readonly repaired: Repair[];
-  /** All above is what comes before this. */
+  /** If set, the other fields describe the log before the corruption. */
   readonly damage: SegmentDamage | undefined;
 }
 
-/** Anything but an unfinished tail of the newest segment. */
+/** Any defect other than a torn write at the end of the newest segment. */
 export interface SegmentDamage {
   readonly error: LogDamage;
-  /** `segments` ends with the one that is damaged, and whole batches precede the place. */
+  /** True if the corrupt segment is the last of `segments`, because its beginning is valid. */
   readonly isWithinLast: boolean;
-  /** Segments of which nothing counts. */
+  /** Segments that must be discarded entirely. */
   readonly useless: readonly Segment[];
 }
 
@@ -86,7 +86,7 @@ export async function recoverSegments(disk: Disk, directory: string): Promise<Re
   return recovery.result();
 }
 
-/** What the device cannot read any more was durable for all we know: it is damage, and never an unfinished tail. */
+/** Unreadable data may have been durable, so it counts as corruption and never as a torn write. */
 async function takeFrom(
   disk: Disk,
   segment: Segment,
@@ -94,14 +94,14 @@ async function takeFrom(
   recovery: Recovery,
 ): Promise<LogDamage | undefined> {
   const read = await salvage(disk, segment.path);
-  if (read === undefined) throw new LogDamage(segment.path, 0, "the segment went away while it was read");
+  if (read === undefined) throw new LogDamage(segment.path, 0, "the segment was removed while being read");
   const { bytes, unreadable } = read;
   if (unreadable === undefined) return recovery.take(segment, bytes, isNewest);
   recovery.take(segment, bytes.subarray(0, unreadable.offset), false, bytes.length);
-  return new LogDamage(segment.path, unreadable.offset, `it cannot be read: ${unreadable.why}`);
+  return new LogDamage(segment.path, unreadable.offset, `read error: ${unreadable.why}`);
 }
 
-/** The segments of a folder in the order of writing. Rejects with LogDamage if one is missing between others. */
+/** Lists the segments in write order. Rejects with LogCorruptionError if there is a gap. */
 export async function listSegments(disk: Disk, directory: string): Promise<Segment[]> {
   const segments = await sortedSegments(disk, directory);
   for (const at of segments.keys()) {
@@ -124,11 +124,11 @@ function gapBefore(segments: readonly Segment[], at: number): LogDamage | undefi
   const [before, segment] = [segments[at - 1], segments[at]];
   if (before === undefined || segment === undefined || segment.sequence === before.sequence + 1)
     return undefined;
-  const why = `the segment before it is missing; the last one is ${before.path}`;
+  const why = `the previous segment is missing; the last one before the gap is ${before.path}`;
   return new LogDamage(segment.path, 0, why);
 }
 
-/** Takes segments one after the other. */
+/** Replays segments in order. */
 class Recovery implements RecordVisitor {
   readonly #segments: Segment[] = [];
   readonly #repaired: Repair[] = [];
@@ -152,8 +152,8 @@ class Recovery implements RecordVisitor {
   }
 
   /**
-   * @param fileBytes of the file, if not all of it is given
-   * @returns the damage, if there is any; then what comes before it was taken
+   * @param fileBytes the file size, if `bytes` is only a prefix
+   * @returns the corruption, if any. The records before it have been replayed.
    */
   take(
     segment: Segment,
@@ -175,7 +175,7 @@ class Recovery implements RecordVisitor {
     return end.stop === undefined ? undefined : this.#stopped(segment, bytes, end, isNewest);
   }
 
-  /** @param tail the bytes of the newest segment, unless it is the damaged one */
+  /** @param tail the bytes of the newest segment, unless that is the corrupt one */
   damaged(
     error: LogDamage,
     from: readonly Segment[],
@@ -235,11 +235,11 @@ class Recovery implements RecordVisitor {
     this.#maxIndex = 0;
   }
 
-  /** The checked header, or undefined if the segment was never begun durably. */
+  /** Returns the verified header, or undefined if the segment's first write never became durable. */
   #header(segment: Segment, bytes: Uint8Array, isNewest: boolean): SegmentHeader | LogDamage | undefined {
     if (isNewest && wasNeverBegun(bytes, segment.sequence)) return this.#drop(segment);
     if (bytes.length < SECTOR_BYTES)
-      return new LogDamage(segment.path, bytes.length, "it ends within its header");
+      return new LogDamage(segment.path, bytes.length, "the header is truncated");
     const decoded = decodeSegmentHeader(bytes);
     if (decoded.kind === "unsupported")
       throw new UnsupportedLogFormat(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
@@ -249,21 +249,21 @@ class Recovery implements RecordVisitor {
 
   #drop(segment: Segment): LogDamage | undefined {
     if (this.#segments.length === 0 && segment.sequence > 1)
-      return new LogDamage(segment.path, 0, "it is empty and the segment before it is missing");
+      return new LogDamage(segment.path, 0, "the segment is empty and the previous segment is missing");
     this.#unborn = segment.path;
     this.#lastSequence = segment.sequence - 1;
     this.#repaired.push({
       kind: "segmentRemoved",
       file: segment.path,
-      why: "its header was never written whole",
+      why: "its header was not completely written",
     });
     return undefined;
   }
 
-  /** The header must say where the segment before ended; the first one says where the log begins. */
+  /** Checks that the header continues the previous segment. The first header defines the start of the log. */
   #connect(segment: Segment, header: SegmentHeader): SegmentHeader | LogDamage {
     if (header.sequence !== segment.sequence)
-      return new LogDamage(segment.path, 16, `it says that it is segment ${header.sequence}`);
+      return new LogDamage(segment.path, 16, `the header has sequence number ${header.sequence}`);
     if (this.#position === undefined) {
       this.#position = new Position({ index: asIndex(header.firstIndex - 1), term: header.previousTerm });
       this.#hardState = header.hardState;
@@ -271,7 +271,7 @@ class Recovery implements RecordVisitor {
       return header;
     }
     if (header.chain !== this.#chain || header.firstIndex !== this.#position.last + 1)
-      return new LogDamage(segment.path, 40, "the segment before it lacks records that were durable");
+      return new LogDamage(segment.path, 40, "the previous segment is missing records that were durable");
     return header;
   }
 
@@ -299,8 +299,8 @@ class Recovery implements RecordVisitor {
 }
 
 /**
- * A segment's header and first batch are one write. While its header's sector is zero or cut short and no second batch
- * proves that the write was synced, nothing in the segment was acknowledged.
+ * A segment's header and first batch are written together. If the header sector is zero or truncated and no second
+ * batch proves that the write was synced, nothing in the segment was acknowledged.
  */
 function wasNeverBegun(bytes: Uint8Array, sequence: number): boolean {
   if (bytes.length < SECTOR_BYTES) return true;
@@ -308,7 +308,7 @@ function wasNeverBegun(bytes: Uint8Array, sequence: number): boolean {
   return laterBatch(bytes, sequence, 2 * SECTOR_BYTES) === undefined;
 }
 
-/** The newest hard state, from the newest segment alone; undefined if that is damaged as well. */
+/** Reads the hard state from the newest segment only. Returns undefined if that segment is corrupt too. */
 function hardStateOf(newest: Segment, bytes: Uint8Array): HardState | undefined {
   const alone = new Recovery(newest.sequence);
   if (alone.take(newest, bytes, true) !== undefined) return undefined;

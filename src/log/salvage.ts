@@ -1,16 +1,15 @@
-// Reads files of which the device may have lost a part. What it cannot read is treated as what it would be if it had read
-// back wrong: damage, which peers make good. An error that says nothing of the medium (no descriptors, no permission) is
-// none of this: it is thrown on.
+// Reads files with bad sectors. A media error counts as corruption, which peers can repair. Other errors, such as a
+// lack of file descriptors or permissions, are rethrown.
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { UNREADABLE_PIECE_BYTES, UNREADABLE_TRIES_MAX } from "./limits.ts";
 
-/** Of Linux: the device, or the file system's own checksums, say that the bytes are not what was written. */
+/** Linux error codes that indicate a media error or a file system checksum failure. */
 const MEDIUM_ERRORS: ReadonlySet<unknown> = new Set(["EIO", "EBADMSG", "EUCLEAN", "ENODATA"]);
 
 export interface Salvaged {
-  /** The whole file, with zeros in place of what could not be read. */
+  /** The whole file, with zeros in place of unreadable blocks. */
   readonly bytes: Uint8Array;
-  /** The first place that could not be read, again and again; undefined if there is none. */
+  /** The first offset that was unreadable on every attempt, if any. */
   readonly unreadable: { readonly offset: number; readonly why: string } | undefined;
 }
 
@@ -18,7 +17,7 @@ export function isMediumError(error: unknown): error is Error {
   return error instanceof Error && "code" in error && MEDIUM_ERRORS.has(error.code);
 }
 
-/** Undefined if there is no such file. */
+/** Returns undefined if the file does not exist. */
 export async function salvage(disk: Disk, path: string): Promise<Salvaged | undefined> {
   try {
     const bytes = await disk.read(path);
@@ -54,7 +53,7 @@ async function readPieces(file: DiskFile, size: number): Promise<Salvaged> {
   return { bytes, unreadable };
 }
 
-/** The medium's error if it comes every time. */
+/** Retries the action and returns the media error if every attempt fails. */
 async function attempt<Value>(action: () => Promise<Value>): Promise<Value | Error> {
   for (let tries = 1; ; tries++) {
     try {

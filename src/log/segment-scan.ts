@@ -1,5 +1,5 @@
-// Reads a segment's bytes batch by batch, hands verified records to a visitor and says where and why it stopped.
-// A batch counts whole or not at all.
+// Scans a segment batch by batch, passes verified records to a visitor, and reports where and why it stopped. A batch
+// is accepted only as a whole.
 import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import { crc32c } from "./crc32c.ts";
 import type { BatchHeader } from "./format.ts";
@@ -23,29 +23,28 @@ export interface RecordVisitor {
   entry(entry: LogEntry): void;
   hardState(state: HardState): void;
   reset(point: LogPoint): void;
-  /** The cluster had committed up to there. */
   commit(index: LogIndex): void;
 }
 
 export interface ScanEnd {
-  /** Where the last whole batch begins; 0 if there is none or it was written together with the header. */
+  /** The offset of the last valid batch. 0 if there is none, or if it was written together with the header. */
   readonly lastBatch: number;
-  /** Just after the last whole batch, with its padding. */
+  /** The offset after the last valid batch and its padding. */
   readonly offset: number;
   readonly chain: number;
-  /** Why no further batch was found; undefined if the bytes end there. */
+  /** Why the scan stopped, or undefined if it reached the end of the file. */
   readonly stop: ScanStop | undefined;
 }
 
 export interface ScanStop {
   readonly why: string;
-  /** The header of the batch that is not whole, if the header itself is. */
+  /** The header of the invalid batch, if the header itself is valid. */
   readonly header: BatchHeader | undefined;
 }
 
 /**
- * @param chain the checksum of the last record before this segment, as its header says
- * @param from where to begin, if not with the first batch; `chain` is that of the record before it
+ * @param chain the checksum of the record before `from`; for a whole segment, the one in its header
+ * @param from the offset to start at
  */
 export function scanSegment(
   bytes: Uint8Array,
@@ -82,7 +81,7 @@ function checkBatch(bytes: Uint8Array, view: DataView, place: Place): CheckedBat
   const header = decodeBatchHeader(bytes, view, place.offset);
   if (header === undefined) return { kind: "stop", why: "no batch header", header };
   if (header.sequence !== place.sequence || header.offset !== place.offset || header.chain !== place.chain)
-    return { kind: "stop", why: "the batch does not follow the one before", header };
+    return { kind: "stop", why: "the batch does not continue the previous one", header };
   const end = place.offset + header.bytes;
   if (header.bytes < BATCH_HEADER_BYTES || end > bytes.length)
     return { kind: "stop", why: "the file ends within a batch", header };
@@ -93,7 +92,7 @@ function checkBatch(bytes: Uint8Array, view: DataView, place: Place): CheckedBat
   return { kind: "batch", header, chain };
 }
 
-/** The checksum of the last record, or undefined if the records are not whole. */
+/** Returns the checksum of the last record, or undefined if any record is invalid. */
 function checkRecords(
   bytes: Uint8Array,
   view: DataView,

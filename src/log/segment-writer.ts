@@ -1,5 +1,5 @@
-// Group commit: whoever appends while a write and its sync are under way shares the next one. One batch is one write
-// and one sync, in the order of the appends. After the first failure nothing more is written.
+// Writes segments with group commit: all appends that arrive during a write and its fsync share the next batch. Batches
+// are written in append order. After the first failure, nothing more is written.
 import { assert } from "../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile, Tracer } from "../kernel/ports.ts";
@@ -13,19 +13,19 @@ import type { Position } from "./position.ts";
 import type { Segment } from "./recovery.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
 
-/** Where to go on writing. */
+/** The recovered state from which the writer continues. */
 export interface WriterStart {
-  /** Oldest first; the last one is written to if there is one. Shared with whoever removes old ones. */
+  /** Oldest first. The writer appends to the last segment, and compaction removes from the front of the same array. */
   readonly segments: Segment[];
-  /** The newest segment, opened, and where its last batch ends. */
+  /** The open newest segment. `end` is the offset after its last batch. */
   readonly file: DiskFile | undefined;
   readonly end: number;
   readonly chain: number;
   readonly hardState: HardState;
-  /** What was written of the commit index last; 0 if nothing was. */
+  /** The last commit index written, or 0. */
   readonly commit: LogIndex;
   readonly position: Position;
-  /** The next segment has one more. */
+  /** The next segment gets this sequence number plus one. */
   readonly lastSequence: number;
   readonly hardStateFile: HardStateFile;
 }
@@ -39,9 +39,9 @@ export interface WriterPlace {
 
 const IDLE_BATCHES_KEPT = 2;
 
-/** Since the log was opened. */
+/** Totals since the log was opened. */
 export interface LogWritten {
-  /** Each was one write and one sync. */
+  /** Each batch is one write and one fsync. */
   readonly batches: number;
   readonly bytes: number;
 }
@@ -85,7 +85,7 @@ export class SegmentWriter {
     return this.#pendingBytes;
   }
 
-  /** What has become durable. */
+  /** Totals of durable writes. */
   get written(): LogWritten {
     return this.#written;
   }
@@ -98,13 +98,13 @@ export class SegmentWriter {
     return this.#failure;
   }
 
-  /** No further append succeeds. */
+  /** Makes all further appends fail. */
   fail(failure: LogFailure): LogFailure {
     this.#failure ??= failure;
     return this.#failure;
   }
 
-  /** The hard state first: an entry must not be durable in a term that is not. */
+  /** Writes the hard state first, so that an entry is never durable before its term. */
   append(
     entries: readonly LogEntry[],
     hardState: HardState | undefined,
@@ -134,11 +134,11 @@ export class SegmentWriter {
     return this.#flush(batch);
   }
 
-  /** Waits for all that was appended; then closes the file and takes nothing more. */
+  /** Waits for pending appends, closes the files and rejects further appends. */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
     const isClean = this.#failure === undefined;
-    this.fail(new LogFailure("use", "it is closed"));
+    this.fail(new LogFailure("use", "the log is closed"));
     const file = this.#file;
     this.#file = undefined;
     try {
@@ -167,10 +167,10 @@ export class SegmentWriter {
     this.#pendingBytes += batch.bytes - before;
   }
 
-  /** The batch that gathers, or a new one if the record does not fit into it. */
+  /** Returns the open batch, or starts a new one if the record does not fit. */
   #batchWithRoom(bytes: number): Batch {
     const { batchBytesMax, pendingBytesMax } = this.#place.limits;
-    assert(this.#pendingBytes + bytes <= pendingBytesMax, "too much appended that is not yet durable", {
+    assert(this.#pendingBytes + bytes <= pendingBytesMax, "too many appended bytes are not yet durable", {
       pendingBytes: this.#pendingBytes,
     });
     if (this.#open !== undefined && this.#open.bytes + bytes <= batchBytesMax) return this.#open;
@@ -187,7 +187,7 @@ export class SegmentWriter {
     return batch;
   }
 
-  /** Starts writing one microtask later, so that the appends of one turn go together. */
+  /** Defers the write by one microtask, so that appends from the same tick share a batch. */
   #flush(batch: Batch): Promise<void> {
     const settled = batch.settled.promise;
     this.#running ??= Promise.resolve().then(() => this.#run());
@@ -217,7 +217,7 @@ export class SegmentWriter {
     }
     this.#pendingBytes -= recordBytes;
     this.#written = { batches: this.#written.batches + 1, bytes: this.#written.bytes + recordBytes };
-    assert(this.#pendingBytes >= 0, "more became durable than was appended");
+    assert(this.#pendingBytes >= 0, "more bytes are durable than were appended");
     if (this.#idle.length < IDLE_BATCHES_KEPT) this.#idle.push(batch);
     settled.resolve();
   }
@@ -237,7 +237,7 @@ export class SegmentWriter {
       await this.#beginSegment(batch);
     else await this.#writeTo(this.#file, batch);
     const segment = this.#segments.at(-1);
-    assert(segment !== undefined, "a batch was written to no segment");
+    assert(segment !== undefined, "there is no segment after writing a batch");
     if (batch.hasReset) for (const each of this.#segments) each.maxIndex = 0;
     segment.maxIndex = Math.max(segment.maxIndex, batch.maxIndex);
   }
@@ -272,7 +272,7 @@ export class SegmentWriter {
     this.#segments.push({ path, sequence, firstIndex: batch.start.firstIndex, maxIndex: 0 });
     this.#lastSequence = sequence;
     await this.#hardStateFile.advance(this.#durableEnd());
-    this.#place.tracer.debug("log.segmentBegun", { path });
+    this.#place.tracer.debug("log.segmentStarted", { path });
   }
 
   #durableEnd(): DurableEnd {
@@ -280,7 +280,7 @@ export class SegmentWriter {
     return newest === undefined ? NO_END : { sequence: newest.sequence, offset: this.#end };
   }
 
-  /** Writes zeros ahead of the end, so that the syncs that follow need not make a new file size durable. */
+  /** Preallocates zeros, so that subsequent fsyncs need not update the file size. */
   async #allocate(file: DiskFile): Promise<void> {
     const { preallocateBytes, segmentBytesMax } = this.#place.limits;
     if (this.#end <= this.#allocated || preallocateBytes === 0) return;

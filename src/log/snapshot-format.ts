@@ -10,24 +10,24 @@ export const TRAILER_BYTES = 32;
 export const SNAPSHOT_SUFFIX = ".snap";
 export const TEMPORARY_SUFFIX = ".tmp";
 
-/** Of the file's format; what the content is made of is the caller's affair. */
+/** The version of the file format. The content is opaque to the log. */
 export const SNAPSHOT_VERSION = 1;
 const MAGIC_LOW = 0x55504554;
 const MAGIC_HIGH = 0x504e5349;
 const TRAILER_MAGIC = 0x54537054;
 
 export interface SnapshotHeader extends LogPoint {
-  /** Of the format. */
+  /** The format version. */
   readonly version: number;
-  /** Content of every block but the last, which may be shorter. */
+  /** The content size of every block except the last, which may be shorter. */
   readonly blockBytes: number;
 }
 
 export interface SnapshotTrailer {
   readonly blocks: number;
-  /** Content, in all. */
+  /** The total content size. */
   readonly bytes: number;
-  /** Over the checksums of the blocks, in order. */
+  /** A checksum of the block checksums, in order. */
   readonly checksum: number;
 }
 
@@ -58,13 +58,13 @@ export function encodeSnapshotHeader(header: Omit<SnapshotHeader, "version">): U
   return bytes;
 }
 
-/** The header, or why it is none. */
+/** Returns the header or an error message. */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | string {
-  if (bytes.length < SNAPSHOT_HEADER_BYTES) return "it ends within its header";
+  if (bytes.length < SNAPSHOT_HEADER_BYTES) return "the header is truncated";
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== MAGIC_LOW || view.getUint32(4, true) !== MAGIC_HIGH)
-    return "it does not begin as a snapshot does";
-  if (view.getUint32(60, true) !== crc32c(bytes, 0, 60)) return "the checksum of its header does not match";
+    return "the file is not a snapshot";
+  if (view.getUint32(60, true) !== crc32c(bytes, 0, 60)) return "the header's checksum does not match";
   return {
     version: view.getUint32(8, true),
     index: asIndex(getUint53(view, 16)),
@@ -84,12 +84,12 @@ export function encodeTrailer(trailer: SnapshotTrailer): Uint8Array {
   return bytes;
 }
 
-/** The trailer, or why it is none. */
+/** Returns the trailer or an error message. */
 export function decodeTrailer(bytes: Uint8Array): SnapshotTrailer | string {
-  if (bytes.length < TRAILER_BYTES) return "it ends within its trailer";
+  if (bytes.length < TRAILER_BYTES) return "the trailer is truncated";
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== TRAILER_MAGIC || view.getUint32(28, true) !== crc32c(bytes, 0, 28))
-    return "the checksum of its trailer does not match";
+    return "the trailer's checksum does not match";
   return {
     blocks: view.getUint32(4, true),
     bytes: getUint53(view, 8),
@@ -106,7 +106,7 @@ export function sealBlock(frame: Uint8Array, contentBytes: number, block: number
   return checksum;
 }
 
-/** The checksum of a whole block read from the disk, or undefined if it is not what was written there. */
+/** Verifies a block and returns its checksum, or undefined if it is corrupt. */
 export function checkBlock(frame: Uint8Array, contentBytes: number, block: number): number | undefined {
   if (frame.length < BLOCK_HEADER_BYTES + contentBytes) return undefined;
   const view = viewOf(frame);
@@ -115,7 +115,7 @@ export function checkBlock(frame: Uint8Array, contentBytes: number, block: numbe
   return checksum === view.getUint32(0, true) ? checksum : undefined;
 }
 
-/** Takes the next block's checksum into the checksum of the whole. */
+/** Folds a block's checksum into the snapshot's checksum. */
 export function addToChecksum(checksum: number, blockChecksum: number): number {
   const bytes = new Uint8Array(4);
   viewOf(bytes).setUint32(0, blockChecksum, true);

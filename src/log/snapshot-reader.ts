@@ -1,4 +1,4 @@
-// Reads a snapshot with one block in memory; every byte that is given out has been checked.
+// Reads a snapshot one block at a time, verifying each block.
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
@@ -15,7 +15,7 @@ import {
 } from "./snapshot-format.ts";
 import type { SnapshotMeta } from "./types.ts";
 
-/** Holds the file open until closed: the snapshot can be read to its end even if newer ones replace it meanwhile. */
+/** Holds the file open until closed, so the snapshot stays readable even after it is pruned. */
 export class SnapshotReader {
   readonly meta: SnapshotMeta;
   readonly path: string;
@@ -31,12 +31,12 @@ export class SnapshotReader {
     this.#trailer = trailer;
   }
 
-  /** Rejects with LogDamage if the file is not a whole snapshot; the blocks are checked when they are read. */
+  /** Rejects with LogCorruptionError if the header, trailer or size is invalid. Blocks are verified when read. */
   static async open(disk: Disk, path: string): Promise<SnapshotReader> {
     return SnapshotReader.over(path, await disk.open(path));
   }
 
-  /** The same for a file that is open already; it is closed if it is no snapshot. */
+  /** Like `open`, for a file that is already open. Closes the file on failure. */
   static async over(path: string, file: DiskFile): Promise<SnapshotReader> {
     try {
       const size = await file.size();
@@ -55,13 +55,13 @@ export class SnapshotReader {
     }
   }
 
-  /** Of the content: its length and a checksum over the blocks' checksums. Not for telling contents apart on purpose. */
+  /** Identifies the content by its length and checksum. Not a cryptographic hash. */
   get digest(): string {
     const { bytes, checksum } = this.#trailer;
     return `${this.#header.blockBytes}-${bytes}-${checksum.toString(16).padStart(8, "0")}`;
   }
 
-  /** The content in order, in pieces of at most one block. Rejects with LogDamage at the first bad block. */
+  /** Yields the content block by block. Rejects with LogCorruptionError at the first bad block. */
   async *chunks(): AsyncIterable<Uint8Array> {
     let checksum = 0;
     for (let block = 0; block < this.#trailer.blocks; block++) {
@@ -70,13 +70,13 @@ export class SnapshotReader {
       yield read.content;
     }
     if (checksum !== this.#trailer.checksum)
-      throw new LogDamage(this.path, SNAPSHOT_HEADER_BYTES, "the checksum of the whole does not match");
+      throw new LogDamage(this.path, SNAPSHOT_HEADER_BYTES, "the snapshot's checksum does not match");
   }
 
-  /** Up to `length` bytes of the content from `offset`; shorter at the end. Rejects with LogDamage. */
+  /** Reads up to `length` bytes of content from `offset`. Rejects with LogCorruptionError. */
   async read(offset: number, length: number): Promise<Uint8Array> {
     const end = Math.min(offset + length, this.meta.bytes);
-    assert(offset >= 0 && length >= 0, "a range of a snapshot cannot be negative", { offset, length });
+    assert(offset >= 0 && length >= 0, "offset and length must not be negative", { offset, length });
     if (end <= offset) return new Uint8Array(0);
     const result = new Uint8Array(end - offset);
     const { blockBytes } = this.#header;
@@ -89,7 +89,7 @@ export class SnapshotReader {
     return result;
   }
 
-  /** Reads all of it. Rejects with LogDamage unless every byte is as it was written. */
+  /** Verifies every block. Rejects with LogCorruptionError. */
   async verify(): Promise<void> {
     for await (const _chunk of this.chunks());
   }
@@ -104,7 +104,8 @@ export class SnapshotReader {
     const at = SNAPSHOT_HEADER_BYTES + block * (BLOCK_HEADER_BYTES + blockBytes);
     const frame = await this.#file.read(at, BLOCK_HEADER_BYTES + contentBytes);
     const checksum = checkBlock(frame, contentBytes, block);
-    if (checksum === undefined) throw new LogDamage(this.path, at, `block ${block} is not what was written`);
+    if (checksum === undefined)
+      throw new LogDamage(this.path, at, `the checksum of block ${block} does not match`);
     return { content: frame.subarray(BLOCK_HEADER_BYTES), checksum };
   }
 }
@@ -113,5 +114,5 @@ function checkSize(path: string, size: number, header: SnapshotHeader, trailer: 
   const blocks = header.blockBytes === 0 ? 0 : Math.ceil(trailer.bytes / header.blockBytes);
   const expected = SNAPSHOT_HEADER_BYTES + blocks * BLOCK_HEADER_BYTES + trailer.bytes + TRAILER_BYTES;
   if (blocks !== trailer.blocks || size !== expected)
-    throw new LogDamage(path, size, `it has ${size} bytes where its trailer asks for ${expected}`);
+    throw new LogDamage(path, size, `the file has ${size} bytes, but its trailer implies ${expected}`);
 }

@@ -1,4 +1,4 @@
-// The snapshots of a folder: which are there, which is the newest good one, how many are kept.
+// Lists, verifies and prunes the snapshot files in a directory.
 import type { Disk } from "../kernel/ports.ts";
 import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
 import { isMediumError } from "./salvage.ts";
@@ -7,9 +7,9 @@ import { SnapshotReader } from "./snapshot-reader.ts";
 import type { LogPoint, SnapshotMeta } from "./types.ts";
 
 export interface FoundSnapshots {
-  /** The newest whose every byte is as it was written. */
+  /** The newest valid snapshot. */
   readonly newest: SnapshotMeta | undefined;
-  /** Newer than that one, but damaged. */
+  /** Corrupt snapshots that are newer than `newest`. */
   readonly damaged: readonly DamagedSnapshot[];
 }
 
@@ -17,7 +17,7 @@ export interface DamagedSnapshot extends LogPoint {
   readonly error: LogDamage;
 }
 
-/** The points of the snapshots in a folder, newest first, unchecked. */
+/** Returns the positions of the snapshots, newest first, without verifying them. */
 export async function listSnapshots(disk: Disk, directory: string): Promise<LogPoint[]> {
   const points: LogPoint[] = [];
   for (const name of await disk.list(directory)) {
@@ -27,7 +27,7 @@ export async function listSnapshots(disk: Disk, directory: string): Promise<LogP
   return points.sort((a, b) => b.index - a.index || b.term - a.term);
 }
 
-/** Reads snapshots from the newest on until one is good. */
+/** Verifies snapshots, newest first, until it finds a valid one. */
 export async function findSnapshot(disk: Disk, directory: string): Promise<FoundSnapshots> {
   const damaged: DamagedSnapshot[] = [];
   for (const point of await listSnapshots(disk, directory)) {
@@ -42,7 +42,7 @@ export function snapshotPath(directory: string, point: LogPoint): string {
   return `${directory}/${snapshotName(point)}`;
 }
 
-/** Removes all but the newest `kept` snapshots, oldest first, each in the given way. */
+/** Calls `remove` on all but the newest `retainCount` snapshots, oldest first. */
 export async function pruneSnapshots(
   disk: Disk,
   directory: string,
@@ -54,7 +54,7 @@ export async function pruneSnapshots(
   if (old.length > 0) await disk.syncDirectory(directory);
 }
 
-/** Removes what an interrupted snapshot left behind. */
+/** Removes the temporary files of interrupted snapshots. */
 export async function removeTemporaries(disk: Disk, directory: string): Promise<void> {
   for (const name of await disk.list(directory)) {
     if (name.endsWith(TEMPORARY_SUFFIX) && name.includes(SNAPSHOT_SUFFIX))
@@ -76,10 +76,10 @@ async function checkSnapshot(
       await reader.close();
     }
     if (reader.meta.index === point.index && reader.meta.term === point.term) return reader.meta;
-    return new LogDamage(path, 16, "its header does not agree with its name");
+    return new LogDamage(path, 16, "the header does not match the file name");
   } catch (error) {
     if (error instanceof LogDamage && !(error instanceof UnsupportedLogFormat)) return error;
-    if (isMediumError(error)) return new LogDamage(path, 0, `it cannot be read: ${error.message}`);
+    if (isMediumError(error)) return new LogDamage(path, 0, `read error: ${error.message}`);
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-// Writes one snapshot into a temporary file. Its name becomes the final one only after all of it is durable.
+// Writes a snapshot to a temporary file and renames it once it is durable.
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import {
@@ -15,12 +15,12 @@ import type { LogPoint, SnapshotMeta } from "./types.ts";
 export interface SnapshotTarget {
   readonly disk: Disk;
   readonly directory: string;
-  /** Where it is written until it is whole. */
+  /** The path of the temporary file. */
   readonly temporary: string;
   readonly blockBytes: number;
 }
 
-/** Content goes in by `write`, in order; `finish` or `abort` ends it. Holds one block in memory. */
+/** Call `write` for each chunk, then `finish` or `abort`. Buffers one block. */
 export class SnapshotWriter {
   readonly #target: SnapshotTarget;
   readonly #point: LogPoint;
@@ -47,7 +47,7 @@ export class SnapshotWriter {
     return new SnapshotWriter(target, point, file);
   }
 
-  /** Content written so far. */
+  /** Content bytes written so far. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -64,7 +64,7 @@ export class SnapshotWriter {
     }
   }
 
-  /** Makes it durable under its final name. */
+  /** Makes the snapshot durable under its final name. */
   async finish(): Promise<SnapshotMeta> {
     if (this.#filled > 0) await this.#writeBlock();
     const trailer = { blocks: this.#blocks, bytes: this.#bytes, checksum: this.#checksum };
@@ -77,14 +77,14 @@ export class SnapshotWriter {
     return { index: this.#point.index, term: this.#point.term, bytes: this.#bytes };
   }
 
-  /** Leaves nothing behind. */
+  /** Removes the temporary file. */
   async abort(): Promise<void> {
     await this.#file.close();
     await this.#target.disk.remove(this.#target.temporary);
   }
 
   async #writeBlock(): Promise<void> {
-    assert(this.#filled > 0, "an empty block of a snapshot");
+    assert(this.#filled > 0, "a snapshot block must not be empty");
     const checksum = sealBlock(this.#frame, this.#filled, this.#blocks);
     const bytes = BLOCK_HEADER_BYTES + this.#filled;
     await this.#file.write(this.#end, this.#frame.subarray(0, bytes));

@@ -1,4 +1,4 @@
-// Taking, receiving and reading snapshots of one log. What a snapshot means for the entries is decided in log.ts.
+// Writes, receives and reads the snapshots of one log. Their effect on entries is handled in log.ts.
 import { assert } from "../kernel/assert.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { LogDamage, LogFailure } from "./errors.ts";
@@ -10,14 +10,14 @@ import { pruneSnapshots, snapshotPath } from "./snapshot-store.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import type { LogPoint, SnapshotMeta } from "./types.ts";
 
-/** Takes a snapshot that a leader streams (Raft paper, section 7). One of finish and abort ends it. */
+/** Receives a snapshot from the leader (Raft paper, section 7). Must end with `finish` or `abort`. */
 export interface SnapshotSink {
   /**
-   * Takes the part of the chunk that continues what was received; a chunk that was sent again is passed over, one that
-   * leaves a gap is ignored. Resolves with the bytes received so far: where the leader should go on.
+   * Appends the new part of a chunk. Ignores duplicates and chunks that would leave a gap. Resolves with the number of
+   * bytes received, which is the offset at which the leader should continue.
    */
   write(offset: number, chunk: Uint8Array): Promise<number>;
-  /** Makes the snapshot durable and the newest one. The log's entries are as before: see Log.resetTo. */
+  /** Makes the snapshot durable and the newest one. Does not change the log's entries: see `Log.resetTo`. */
   finish(): Promise<SnapshotMeta>;
   abort(): Promise<void>;
 }
@@ -26,9 +26,9 @@ export interface SnapshotsPlace {
   readonly disk: Disk;
   readonly directory: string;
   readonly limits: LogLimits;
-  /** Told of every failed write, so that the log stops; returns what to reject with. */
+  /** Called on every failed write to stop the log. Returns the error to reject with. */
   readonly fail: (failure: LogFailure) => LogFailure;
-  /** What to do with a snapshot that newer ones replace, instead of deleting it. */
+  /** If set, handles pruned snapshots instead of deleting them. */
   readonly remove: ((point: LogPoint) => Promise<void>) | undefined;
 }
 
@@ -71,7 +71,7 @@ export class Snapshots {
     };
   }
 
-  /** The newest snapshot, opened; undefined if there is none. The caller closes it. */
+  /** Opens the newest snapshot, if any. The reader must be closed. */
   read(): Promise<SnapshotReader | undefined> {
     return this.#exclusively(async () => {
       if (this.#newest === undefined) return undefined;
@@ -80,7 +80,7 @@ export class Snapshots {
   }
 
   #begin(point: LogPoint): Promise<SnapshotWriter> {
-    assert(point.index > 0, "a snapshot of nothing");
+    assert(point.index > 0, "a snapshot's index must be positive");
     const { disk, directory, limits } = this.#place;
     this.#begun += 1;
     const temporary = `${directory}/${snapshotName(point)}.${this.#begun}${TEMPORARY_SUFFIX}`;
@@ -88,7 +88,7 @@ export class Snapshots {
     return this.#guard(() => SnapshotWriter.begin(target, point));
   }
 
-  /** One at a time, so that no snapshot is pruned while it is being opened. */
+  /** Runs exclusively, so that no snapshot is pruned while it is being opened. */
   #publish(writer: SnapshotWriter): Promise<SnapshotMeta> {
     const { disk, directory, limits, remove } = this.#place;
     return this.#exclusively(() =>

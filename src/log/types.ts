@@ -1,30 +1,30 @@
-// What the log stores and answers with. Payloads are opaque bytes: their meaning belongs to the callers.
+// The log's data types. Payloads are opaque to the log.
 import type { LogIndex, MemberId, Term } from "../kernel/ids.ts";
 
-/** One replicated entry (Raft paper, section 5.3). `payload` may be empty; it must not change while it is appended. */
+/** A replicated entry (Raft paper, section 5.3). The payload may be empty and must not be modified during `append`. */
 export interface LogEntry {
   readonly index: LogIndex;
   readonly term: Term;
   readonly payload: Uint8Array;
 }
 
-/** What a member must remember before it answers a message (Raft paper, figure 2: currentTerm and votedFor). */
+/** The state that a member must persist before it responds (Raft paper, figure 2: currentTerm and votedFor). */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: MemberId | null;
   /**
-   * True from the moment the log lost what may have been acknowledged until Raft says that the leader has made it good:
-   * until then this member decides nothing.
+   * The log repair flag. Set when acknowledged entries may have been lost, and cleared once the leader has restored
+   * them. Restricts the member's part in elections meanwhile.
    */
   readonly healing: boolean;
-  /** While healing: the last entry before the log was damaged. Absent if it is not known. */
+  /** During log repair: the last entry before the corruption occurred, if known. */
   readonly lostEnd?: LogPoint;
 }
 
-/** Without `healing` that stays as it is. */
+/** If `healing` is omitted, it keeps its value. */
 export type HardStateUpdate = Omit<HardState, "healing" | "lostEnd"> & Partial<Pick<HardState, "healing">>;
 
-/** A point of the log: the entry with this index had this term. Index 0 with term 0 is the point before the log. */
+/** An index and the term of its entry. Index 0 with term 0 is the position before the first entry. */
 export interface LogPoint {
   readonly index: LogIndex;
   readonly term: Term;
@@ -35,9 +35,9 @@ export interface SnapshotMeta extends LogPoint {
   readonly bytes: number;
 }
 
-/** What opening changed on the disk. Only `damageCut` may lose what was acknowledged; then the member is healing. */
+/** A repair made while opening the log. Only `damageCut` can lose acknowledged data, and it sets `healing`. */
 export type Repair =
-  /** The end of the newest segment was no whole batch: its write had not been acknowledged. */
+  /** A torn, unacknowledged write at the end of the newest segment was truncated. */
   | {
       readonly kind: "tailCut";
       readonly file: string;
@@ -45,11 +45,11 @@ export type Repair =
       readonly bytes: number;
       readonly why: string;
     }
-  /** Only zeros followed the last whole batch: space written ahead, or a write of which nothing had arrived. */
+  /** Trailing zeros were truncated: preallocated space, or a write that never reached the disk. */
   | { readonly kind: "zerosCut"; readonly file: string; readonly offset: number; readonly bytes: number }
   /** The newest segment had been created but its header never became durable. */
   | { readonly kind: "segmentRemoved"; readonly file: string; readonly why: string }
-  /** What followed a damaged place was put aside, under the names given. */
+  /** The log was truncated at a corruption. `putAside` lists the quarantined files. */
   | {
       readonly kind: "damageCut";
       readonly file: string;
@@ -57,7 +57,7 @@ export type Repair =
       readonly why: string;
       readonly putAside: readonly string[];
     }
-  /** A damaged snapshot was passed over: an older one and the entries after it give the same state. */
+  /** A corrupt snapshot was skipped, because an older one plus the later entries give the same state. */
   | { readonly kind: "snapshotSkipped"; readonly file: string; readonly why: string }
-  /** A snapshot beyond the log, or in conflict with it, had been installed but the entries were still there. */
+  /** Entries were discarded because an installed snapshot was ahead of them or conflicted with them. */
   | { readonly kind: "entriesDropped"; readonly snapshot: LogPoint };

@@ -1,7 +1,7 @@
-// When allocation cycles run: at a fixed interval, and soon after what may lead to offers. Cycles are cut into slices,
-// and each leaves time to the rest of the work: in proportion to how long it took, and to how many offers it made, for
-// each of them is sent, answered and, if it is declined without a filter, made again. So no framework that declines
-// everything, asks for more and declines again keeps the master busy, whatever it does.
+// Schedules allocation cycles: at a fixed interval, and soon after events that may produce offers. A cycle runs in
+// slices. Each slice is followed by a pause proportional to its duration and its number of offers, because every offer
+// must be sent, responded to and possibly made again. A framework that declines and revives in a loop therefore cannot
+// saturate the master.
 import type { Clock, Timer } from "../kernel/ports.ts";
 import {
   ALLOCATION_GAP_MS,
@@ -12,10 +12,9 @@ import {
 } from "./limits.ts";
 
 export interface SliceDone {
-  /** How long it took. Milliseconds. */
   readonly tookMs: number;
   readonly offers: number;
-  /** Whether the cycle goes on. */
+  /** True if the cycle has more slices. */
   readonly isUnderWay: boolean;
 }
 
@@ -23,20 +22,20 @@ export class AllocationSchedule {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   readonly #intervalMs: () => number;
   readonly #allocate: () => void;
-  /** A slice is to come: this runs for it, or has run and it is on its way. */
+  /** Set from when a slice is scheduled until it completes. */
   #timer: Timer | null = null;
   #isUnderWay = false;
-  /** Another cycle after the one under way. */
+  /** Another cycle was requested during the current one. */
   #isWanted = false;
-  /** Before that no cycle begins. Milliseconds of the monotonic clock. */
+  /** The earliest start of the next cycle, on the monotonic clock. */
   #restUntil = 0;
-  /** Of the cycle under way. */
+  /** Totals of the current cycle. */
   #tookMs = 0;
   #offers = 0;
 
   /**
-   * @param intervalMs no rest after a cycle is longer
-   * @param allocate has a slice made, and `done` or `refused` told of it
+   * @param intervalMs the upper bound on the pause after a cycle
+   * @param allocate submits a slice; `onSliceDone` or `onSliceRejected` must follow
    */
   constructor(clock: Pick<Clock, "monotonicMs" | "after">, intervalMs: () => number, allocate: () => void) {
     this.#clock = clock;
@@ -44,7 +43,7 @@ export class AllocationSchedule {
     this.#allocate = allocate;
   }
 
-  /** There may be something to offer: a cycle that begins from now on is wanted. */
+  /** Requests a cycle that starts no earlier than now. */
   ask(): void {
     if (this.#isUnderWay) this.#isWanted = true;
     else if (this.#timer === null)
@@ -70,12 +69,12 @@ export class AllocationSchedule {
     this.ask();
   }
 
-  /** The slice was not made, for there is too much else to do: it is tried again. */
+  /** The master was too busy to run the slice, so retry it. */
   refused(): void {
     this.#sliceAfter(ALLOCATION_GAP_MS);
   }
 
-  /** Nothing is under way any more, and nothing wanted. */
+  /** Cancels the current cycle and any pending request. */
   stop(): void {
     this.#clear();
     this.#isUnderWay = false;

@@ -1,4 +1,4 @@
-// Which events ask for an allocation cycle at once; all else waits for the next interval, as in Mesos.
+// The events that trigger an allocation cycle immediately. All others wait for the next interval, as in Mesos.
 import type { Decision } from "../state/decide.ts";
 import type { Event } from "../state/events.ts";
 import { isTerminal } from "../state/statuses.ts";
@@ -12,14 +12,17 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "ExecutorExited",
 ] satisfies Event["kind"][]);
 
-/** Of the statuses only those that may give resources back, of accepted offers those whose rest is wanted again at once. */
+/**
+ * A status update triggers a cycle only if it frees resources, and an ACCEPT only if it leaves resources unused and
+ * unfiltered.
+ */
 export function asksForAllocation(event: Event): boolean {
   if (event.kind === "TaskStatusUpdated") return isTerminal(event.latestState);
   if (event.kind === "OffersAccepted") return event.refuseUntil === null && event.unused.length > 0;
   return ALLOCATION_TRIGGERS.has(event.kind);
 }
 
-/** Of a cycle. */
+/** Counts the offers in the decision for an `allocate` command. */
 export function offersIn(decision: Decision): number {
   const [made] = decision.kind === "accepted" ? decision.events : [];
   return made?.kind === "OffersMade" ? made.offers.length : 0;

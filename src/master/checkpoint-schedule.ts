@@ -1,5 +1,5 @@
-// At which entries checkpoints are due: worked out from the log and the state alone, so that all replicas choose the same
-// indexes and their digests can be compared there, whether a member takes each one or is still busy with the one before.
+// Chooses the indexes at which checkpoints are due. The choice depends only on the log and the state, so all replicas
+// agree and can compare digests there, even if some skip a checkpoint.
 import type { LogIndex } from "../kernel/ids.ts";
 import type { ClusterState } from "../state/model.ts";
 import { CHECKPOINT_BYTES, CHECKPOINT_EVENTS, CHECKPOINT_SMALL_STATE_PARTS } from "./limits.ts";
@@ -9,15 +9,15 @@ export class CheckpointSchedule {
   #index = 0;
   #bytes = 0;
   #eventCount = 0;
-  /** As of the entry before. */
+  /** The event count as of the previous entry. */
   #eventsBefore = 0;
 
-  /** @param interval entries; the same on every member */
+  /** @param interval in entries; must be the same on every member */
   constructor(interval: number) {
     this.#interval = interval;
   }
 
-  /** Counts anew from a checkpoint: one that is due, or one that was restored. */
+  /** Restarts counting from a due or restored checkpoint. */
   restart(index: LogIndex, state: ClusterState): void {
     this.#index = index;
     this.#bytes = 0;
@@ -26,9 +26,8 @@ export class CheckpointSchedule {
   }
 
   /**
-   * To be told of every entry that holds events, with the state as of it.
-   * @param bytes of its payload
-   * @returns whether a checkpoint is due there
+   * Call for every entry that contains events, after applying it.
+   * @param bytes the size of its payload
    */
   isDueAt(index: LogIndex, bytes: number, state: ClusterState): boolean {
     this.#bytes += bytes;
@@ -50,9 +49,9 @@ export class CheckpointSchedule {
 }
 
 /**
- * A large state is written again when about as much has happened as it holds, so that an event costs the same share of
- * it: where the count of all events passes a multiple of a power of two that is no less than its parts. Counted from
- * the log's beginning and not from the replica's last checkpoint: replicas that once were out of step meet again.
+ * Spaces out checkpoints of a large state, so that the amortized cost per event is constant. One is allowed when the
+ * event count passes a multiple of the state's size, rounded up to a power of two. The count starts at the beginning of
+ * the log instead of the last checkpoint, so that replicas that were out of step converge.
  */
 function isTimeForItsSize(state: ClusterState, eventsBefore: number): boolean {
   let parts = state.agents.size;

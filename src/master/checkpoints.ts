@@ -1,6 +1,6 @@
-// Checkpoints of this member on their way to the disk. One is begun when the schedule says so; on a leader, whose state
-// is ahead of its commits, it waits until its entry is committed. Then its chunks are made one by one as the disk takes
-// them, with rests in between for the rest of the work. One is under way at a time: those due meanwhile are passed over.
+// Writes this member's checkpoints to disk. A leader's state is ahead of the commit index, so its checkpoint first
+// waits for the entry to commit. Chunks are then encoded as the disk accepts them, with pauses for other work. A
+// checkpoint that falls due while another is in progress is skipped.
 import type { LogIndex } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
 import { CHECKPOINT_REST_FACTOR } from "./limits.ts";
@@ -9,9 +9,9 @@ import type { Checkpoint, Replica } from "./replica.ts";
 export interface CheckpointsOptions {
   readonly replica: Replica;
   readonly clock: Clock;
-  /** Writes a snapshot as of a committed index; resolves when that is done, or will not be done. */
+  /** Writes a snapshot at a committed index. Resolves when it is written or skipped. */
   save(index: LogIndex, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** The digest of the state at that committed index is known. */
+  /** Reports the digest of the state at a committed index. */
   onDigest(index: LogIndex, digest: string): void;
   onFailure(error: unknown): void;
 }
@@ -19,9 +19,9 @@ export interface CheckpointsOptions {
 export class Checkpoints {
   readonly #options: CheckpointsOptions;
   #savedIndex: LogIndex;
-  /** Waits for the commit of its entry. */
+  /** The checkpoint that is waiting for its entry to commit. */
   #pending: Checkpoint | null = null;
-  /** Its chunks are being made. */
+  /** The checkpoint that is being encoded. */
   #walking: Checkpoint | null = null;
 
   constructor(options: CheckpointsOptions, savedIndex: LogIndex) {
@@ -30,9 +30,9 @@ export class Checkpoints {
   }
 
   /**
-   * The replica's state is as of an entry at which a checkpoint is due.
-   * @param committed whether the entry is committed. One that waits for its commit is not given up for a newer one: with
-   * short intervals none would ever be saved.
+   * Starts a checkpoint of the replica's current state.
+   * @param committed whether the entry is committed. An uncommitted checkpoint does not replace a pending one, or none
+   * would ever be saved at short intervals.
    */
   due(committed: boolean): void {
     if (this.#walking !== null) return;
@@ -48,13 +48,13 @@ export class Checkpoints {
     else void this.#save(checkpoint);
   }
 
-  /** The state has been replaced by that of a snapshot as of this index. */
+  /** Call after restoring the state from a snapshot at this index. */
   restored(index: LogIndex): void {
     this.#savedIndex = index;
     this.dropPending();
   }
 
-  /** What waits for its commit may never be committed. */
+  /** Drops the pending checkpoint, whose entry may never commit. */
   dropPending(): void {
     this.#pending?.abandon();
     this.#pending = null;
@@ -73,7 +73,7 @@ export class Checkpoints {
     }
   }
 
-  /** Also when nobody wanted its chunks, for a newer snapshot had come. */
+  /** Also runs if the chunks were never read because a newer snapshot arrived. */
   #end(checkpoint: Checkpoint): void {
     if (this.#walking !== checkpoint) return;
     this.#walking = null;

@@ -1,5 +1,5 @@
-// One term in which this master leads: its pipeline, the deadlines, the allocation cycles and the policy. It begins when
-// all of the log is applied and ends for good when another leads; what this master keeps for longer is in master.ts.
+// One term of leadership: the command pipeline, deadlines, allocation cycles and policy. It starts once the whole log
+// is applied and is discarded when the master steps down. Longer-lived state is in master.ts.
 import type { ConstraintCache } from "../allocator/index.ts";
 import { SlicedCycles } from "../allocator/index.ts";
 import {
@@ -37,16 +37,16 @@ export interface LeaderTermOptions {
   readonly replica: Replica;
   readonly constraintCache: ConstraintCache;
   readonly cycleTimes: CycleTimes;
-  /** False while Raft takes nothing. */
+  /** False while Raft does not accept proposals. */
   accepts(): boolean;
-  /** The newest format that all members of the group have said they read. */
+  /** The newest format version that every member reports it can read. */
   readableByAll(): number;
-  /** @returns the index of the entry; null if it is refused */
+  /** @returns the entry's index, or null if the proposal is rejected */
   propose(payload: Uint8Array): LogIndex | null;
-  /** Events were evolved and handed to Raft. */
+  /** Called after events were applied and proposed. */
   onProposed(): void;
   deliver(effect: Effect): void;
-  /** The event that says who leads is committed, and commands are taken. */
+  /** Called once the `LeaderElected` event is committed and commands are accepted. */
   onLeading(): void;
   onFailure(error: unknown): void;
 }
@@ -58,7 +58,7 @@ export class LeaderTerm {
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
   private phase: "begun" | "leading" | "over" = "begun";
-  /** What was last said to be set; null = to be said again. */
+  /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
 
   constructor(options: LeaderTermOptions) {
@@ -73,7 +73,7 @@ export class LeaderTerm {
     this.pipeline = this.createPipeline();
   }
 
-  /** The first event of the term says who leads, then commands are taken. */
+  /** Commits the `LeaderElected` event, then starts accepting commands. */
   begin(): void {
     this.pipeline.submit(this.leadCommand(), (outcome) => {
       if (outcome.kind === "done" && this.phase === "begun") this.beginToLead();
@@ -88,15 +88,17 @@ export class LeaderTerm {
     this.pipeline.submit(command, done);
   }
 
-  /** A command of this master itself. */
+  /** Submits an internal command. */
   submitOwn(command: Command): void {
     this.pipeline.submit(command, ({ kind }) => {
       if (kind === "overloaded")
-        this.options.master.tracer.warn("own command not taken", { command: command.kind });
+        this.options.master.tracer.warn("internal command dropped: the master is overloaded", {
+          command: command.kind,
+        });
     });
   }
 
-  /** Resolves to whether all that is evolved by now came to be committed in this term. */
+  /** Resolves to true if all events applied so far commit in this term. */
   settled(): Promise<boolean> {
     return new Promise((resolve) => this.pipeline.whenSettled(resolve));
   }
@@ -109,7 +111,7 @@ export class LeaderTerm {
     this.pipeline.onCommitted(index);
   }
 
-  /** Nobody waits for it any longer. */
+  /** Ends the term and fails all pending commands. */
   abandon(leader: MemberId | null): void {
     this.phase = "over";
     this.allocation.stop();
@@ -148,7 +150,10 @@ export class LeaderTerm {
     return { ...lead, policy: this.policy };
   }
 
-  /** Masters with other flags than one another take turns in changing the policy: nobody wants that. */
+  /**
+   * Warns if the previous leader had a different policy: masters with different flags would change it at every
+   * failover.
+   */
   private sayWhatChanges(policy: Policy): void {
     const { self, tracer } = this.options.master;
     const { leader, policy: before } = this.state();
@@ -167,7 +172,7 @@ export class LeaderTerm {
     this.policy = policy;
   }
 
-  /** As soon as the last master of an older version is gone. */
+  /** Upgrades the format version once every member supports it. */
   private raiseFormat(): void {
     const { format } = this.state();
     if (format === FORMAT_VERSION) return;
@@ -188,7 +193,7 @@ export class LeaderTerm {
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.askForCycle());
   }
 
-  /** A checkpoint that was finished while nobody led is compared all the same. */
+  /** Records the digest of a checkpoint that finished while there was no leader, so that it is still compared. */
   private recordDigest(): void {
     const own = this.options.replica.unrecordedDigest();
     if (own !== null) this.submitOwn({ kind: "record-digest", ...own });

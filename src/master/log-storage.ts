@@ -1,5 +1,5 @@
-// The log as Raft's storage port. The two rooms do not know each other; what differs between them is settled here: a
-// snapshot's membership, which the log has no place for, is written in front of its content.
+// Adapts the log to Raft's storage interface, so that the two modules stay independent. The log has no field for a
+// snapshot's membership, so it is stored as a prefix of the content.
 import { assert } from "../kernel/assert.ts";
 import { Durations } from "../kernel/durations.ts";
 import { asId, type GroupId, type LogIndex } from "../kernel/ids.ts";
@@ -17,13 +17,13 @@ import { decodeMembership, encodeMembership, MEMBERSHIP_BYTES_MAX } from "./memb
 
 export class LogStorage implements RaftStorage {
   readonly recovered: Recovered;
-  /** From each append until it is durable. */
+  /** The latency from an append until it is durable. */
   readonly appends: Durations = new Durations();
   private readonly log: Log;
-  /** Without it appends are not measured. */
+  /** Without a clock, append latency is not measured. */
   private readonly clock: Pick<Clock, "monotonicMs"> | undefined;
   private newest: SnapshotMeta | undefined;
-  /** Of the newest snapshot, while it is being read, and of those that are kept. Their files may be removed already. */
+  /** Open readers for the newest snapshot and the pinned ones, whose files may already be deleted. */
   private readonly readers: Map<LogIndex, SnapshotReader> = new Map();
   private kept: readonly LogIndex[] = [];
 
@@ -45,7 +45,7 @@ export class LogStorage implements RaftStorage {
     this.recovered = { hardState, snapshot: this.newest, entries, commit, lostEnd, damage, groupId };
   }
 
-  /** @throws LogDamage if the snapshot cannot be read */
+  /** @throws LogCorruptionError if the snapshot cannot be read */
   static async open(opened: OpenedLog, clock?: Pick<Clock, "monotonicMs">): Promise<LogStorage> {
     const reader = await opened.log.readSnapshot();
     if (reader === undefined) return new LogStorage(opened, undefined, clock);
@@ -68,7 +68,7 @@ export class LogStorage implements RaftStorage {
     return durable;
   }
 
-  /** Of the newest snapshot; 0 without one. */
+  /** The size of the newest snapshot, or 0. */
   snapshotBytes(): number {
     return this.log.snapshot?.bytes ?? 0;
   }
@@ -85,10 +85,10 @@ export class LogStorage implements RaftStorage {
     await this.replaceNewest(meta);
   }
 
-  /** The leader sends its snapshot as it is on its disk, so the header is in what arrives. */
+  /** The leader sends its stored content unchanged, so the membership header is already included. */
   beginSnapshotReceive(meta: SnapshotMeta): SnapshotSink {
     const opening = this.log.beginSnapshotReceive(meta);
-    // A failure to open is told by the first write; without this it would also count as unhandled.
+    // The first write reports a failure to open. This only avoids an unhandled rejection.
     opening.catch(() => undefined);
     let offset = 0;
     return {
@@ -160,11 +160,11 @@ export class LogStorage implements RaftStorage {
     await this.closeReaders((index) => !this.kept.includes(index));
   }
 
-  /** Undefined if the newest snapshot is another one. */
+  /** Returns undefined if `index` is not the newest snapshot. */
   private async openNewest(index: LogIndex): Promise<SnapshotReader | undefined> {
     if (this.newest?.index !== index) return undefined;
     const reader = await this.log.readSnapshot();
-    assert(reader?.meta.index === index, "the newest snapshot is the one that was published last", { index });
+    assert(reader?.meta.index === index, "the newest snapshot must be the last one published", { index });
     this.readers.set(index, reader);
     return reader;
   }

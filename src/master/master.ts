@@ -1,6 +1,6 @@
-// The loop that puts log, consensus and state together: it applies what is committed, takes snapshots, and leads
-// when this member is elected (leader-term.ts). All of the outside comes by ports, so the simulator runs
-// this very code. Streams, HTTP and wire formats belong to the api.
+// Connects the log, Raft and the state: applies committed entries, takes snapshots, and leads when elected
+// (leader/leader-term.ts). All I/O is injected, so the simulator runs the same code. Streams, HTTP and wire formats are
+// in src/api.
 import { WORK_PER_CYCLE_MAX } from "../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../allocator/index.ts";
 import { InvariantError } from "../kernel/assert.ts";
@@ -38,10 +38,13 @@ import type { EffectSink, HistoryEntry, Master, MasterStatus, Outcome } from "./
 
 export type { FatalCause, MasterMember, MasterOptions } from "./options.ts";
 
-/** What the deciding side is told when the log is open. */
+/** The data that the main thread receives once the log is open. */
 export type Opened = Pick<OpenedMember, "snapshotIndex" | "status">;
 
-/** `start` joins the cluster. @param channel to this master's member, which has opened its log */
+/**
+ * Creates the main thread's side of a master. `start` joins the cluster.
+ * @param channel to the Raft thread, which has already opened the log
+ */
 export function createDecider(
   options: DeciderOptions,
   channel: Channel<ToMember, ToDecider>,
@@ -51,8 +54,8 @@ export function createDecider(
 }
 
 /**
- * Both sides in one thread; each may have a clock of its own. `start` joins the cluster.
- * @throws LogDamage if the data directory cannot be trusted
+ * Runs both sides in one thread, optionally with separate clocks. `start` joins the cluster.
+ * @throws LogCorruptionError if the log is corrupt and cannot be repaired
  */
 export async function createMaster(
   options: MasterOptions,
@@ -72,10 +75,10 @@ class MasterLoop implements Master {
   private readonly cycleTimes: CycleTimes = new CycleTimes();
   private readonly checkpoints: Checkpoints;
   private sink: EffectSink | null = null;
-  /** There is one from the moment this member has applied the whole log as leader until it leads no more. */
+  /** Set from when this member has applied the whole log as leader until it steps down. */
   private term: LeaderTerm | null = null;
   private role: RoleStatus = { role: "follower", term: asTerm(0), leader: null, ready: false };
-  /** What the sink was told last while another member led; undefined at the start and while this one leads. */
+  /** The last leader reported to the sink. Undefined at startup and while this member leads. */
   private toldLeader: MemberId | null | undefined;
   private rebuilding = false;
   private advised = false;
@@ -247,7 +250,7 @@ class MasterLoop implements Master {
     this.checkpoints.onCommitted(committed);
   }
 
-  /** What the pipeline has evolved already is passed over. */
+  /** Skips entries that the pipeline has already applied. */
   private applyOne(entry: Entry): void {
     if (entry.index <= this.replica.index()) return;
     this.replica.applyEntry(entry.index, entry.payload);
@@ -273,14 +276,14 @@ class MasterLoop implements Master {
     this.checkpoints.restored(index);
   }
 
-  /** Once. */
+  /** Warns at most once. */
   private adviseToJoin(): void {
     const { joining, tracer } = this.options;
     if (this.advised || joining === true || !this.membership.hasOutgrownFounders()) return;
     this.advised = true;
     tracer.warn("start this master with --join from now on", {
       reason:
-        "the masters in its flags are no majority of the cluster any more: with its data lost and the others out of reach it would found a second cluster",
+        "the masters in its flags are no longer a majority of the cluster: if it lost its data while the others were unreachable, it would bootstrap a second cluster",
     });
   }
 
@@ -299,7 +302,7 @@ class MasterLoop implements Master {
     this.sink?.onNotLeading(leader);
   }
 
-  /** All of the log is applied. */
+  /** Call once the whole log is applied. */
   private beginTerm(): void {
     if (this.term !== null || this.rebuilding || this.stopped) return;
     const { term } = this.role;
@@ -348,7 +351,7 @@ class MasterLoop implements Master {
     left?.abandon(leader);
   }
 
-  /** The state is ahead of what is committed: begin again from snapshot and committed log, as after a restart. */
+  /** Discards a state that is ahead of the commit index and rebuilds it from the snapshot and the committed log. */
   private async rebuild(): Promise<void> {
     if (this.rebuilding) return;
     this.rebuilding = true;

@@ -1,4 +1,4 @@
-// Who belongs to the cluster, as operators and clients are told, and the changes that an operator asks for.
+// The cluster's membership as shown to operators and clients, and the membership changes that operators request.
 import { addressAsShown } from "../kernel/address.ts";
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
@@ -17,23 +17,23 @@ export type { MembershipChange } from "../raft/index.ts";
 
 export interface MemberView {
   readonly id: MemberId;
-  /** Where the other members reach its Raft port, and `host:port` of its API; "" if nobody has said. */
+  /** The `host:port` of Raft and of the API, or "" if unknown. */
   readonly raftAddress: string;
   readonly apiAddress: string;
-  /** leaving: it votes until the change under way is committed. learner: it receives the log and does not vote. */
+  /** A "leaving" member votes until the current change commits. A "learner" receives the log but does not vote. */
   readonly kind: "voter" | "leaving" | "learner";
-  /** Known to the leader only, and not of itself. */
+  /** Only the leader reports progress, and only for other members. */
   readonly progress: {
     readonly match: LogIndex;
     readonly state: "probe" | "replicate" | "snapshot";
-    /** It lost data and has no vote until the leader has made that good. */
+    /** The member lost data and does not count toward a quorum until its log is repaired. */
     readonly healing: boolean;
   } | null;
 }
 
 export type MembersOutcome =
   | { readonly kind: "done"; readonly members: readonly MemberView[] }
-  /** After "lost-leadership" the change may still happen. */
+  /** After "lost-leadership" the change may still commit. */
   | { readonly kind: "refused"; readonly reason: MembershipRefusal };
 
 export type TransferOutcome =
@@ -42,7 +42,7 @@ export type TransferOutcome =
       readonly kind: "refused";
       readonly reason: "not-leader" | "unknown-member" | "not-voter" | "last-voter";
     }
-  /** This member leads on: the other one could not be brought up to date in time, or did not win. */
+  /** The transfer timed out: the target did not catch up in time or did not win the election. */
   | { readonly kind: "failed" };
 
 export class Members {
@@ -50,14 +50,14 @@ export class Members {
   private readonly configured: readonly MasterMember[];
   private readonly clock: Clock;
 
-  /** @param configured addresses of members whose contacts no membership has */
+  /** @param configured fallback addresses for members whose contacts are not in the membership */
   constructor(node: RemoteMember, configured: readonly MasterMember[], clock: Clock) {
     this.node = node;
     this.configured = configured;
     this.clock = clock;
   }
 
-  /** In the order of their ids. */
+  /** Sorted by id. */
   view(): readonly MemberView[] {
     const status = this.node.status();
     const { voters, outgoing, learners } = status.membership;
@@ -66,8 +66,8 @@ export class Members {
   }
 
   /**
-   * True once the founders in this member's flags are no majority of the voters any more: if they lost their data where nobody
-   * else can call them, they would found a second group.
+   * True if the initial members in this master's flags are no longer a majority of the voters. If they lost their data
+   * while cut off from the others, they would bootstrap a second group.
    */
   hasOutgrownFounders(): boolean {
     const { voters } = this.node.status().membership;
@@ -85,7 +85,7 @@ export class Members {
     }
   }
 
-  /** @param to null for the voter that is furthest */
+  /** @param to null for the most up-to-date voter */
   async transfer(to: MemberId | null): Promise<TransferOutcome> {
     const { role, self, membership } = this.node.status();
     if (role !== "leader") return { kind: "refused", reason: "not-leader" };

@@ -1,5 +1,5 @@
-// What a master is made of: who it is, the ports it runs on, and what an operator may set. One part belongs to its member
-// of the Raft group and the log, which run on a thread of their own in production; the other to the thread that decides.
+// A master's options: identity, injected I/O and tuning. `MemberOptions` configure the Raft thread and `DeciderOptions`
+// the main thread.
 import type { Measured } from "../kernel/durations.ts";
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Disk, Network, NewHash, Random, Tracer } from "../kernel/ports.ts";
@@ -10,9 +10,11 @@ import type { Policy } from "../state/policy.ts";
 
 interface CommonOptions {
   readonly self: MemberId;
-  /** The founders, this one among them; when `joining`, this one only. A membership in the log wins over both. */
+  /**
+   * The initial members, including this one. With `joining`, only this one. A membership in the log takes precedence.
+   */
   readonly members: readonly MasterMember[];
-  /** It is to be added to an existing cluster: until it is it belongs to none. */
+  /** Wait to be added to an existing cluster instead of bootstrapping one. */
   readonly joining?: boolean;
   readonly clock: Clock;
   readonly random: Random;
@@ -23,55 +25,55 @@ interface CommonOptions {
 export interface MasterTuning {
   readonly raft?: Partial<RaftTuning>;
   readonly log?: Partial<LogLimits>;
-  /** Entries between snapshots; the same on every member. */
+  /** Entries between snapshots. Must be the same on every member. */
   readonly snapshotIntervalEntries?: number;
-  /** Tasks and other small parts in one chunk of a snapshot; the same on every member. For tests. */
+  /** Tasks and similar objects per snapshot chunk. Must be the same on every member. For tests. */
   readonly snapshotChunkUnits?: number;
 }
 
-/** Of the member of the Raft group. */
+/** Options of the Raft thread. */
 export interface MemberOptions extends CommonOptions {
-  /** Members of other clusters are refused by name. */
+  /** Connections from members with a different cluster name are rejected. */
   readonly clusterName: string;
   readonly network: Network;
   readonly disk: Disk;
-  /** Folder of the log on the disk. */
+  /** The log's directory on `disk`. */
   readonly directory: string;
-  /** What becomes of log segments that snapshots have made superfluous; without it they are deleted. */
+  /** Archives compacted segments. Without this option they are deleted. */
   readonly archive?: ArchiveOptions;
-  /** Where Raft listens, if it is not this member's address. */
+  /** The address that Raft listens on, if it differs from the advertised one. */
   readonly raftListenAddress?: string;
-  /** How late the timers of this member's thread are, if somebody looks. */
+  /** Returns the Raft thread's event-loop lag. */
   lag?(): Measured;
 }
 
-/** Of the side that decides. */
+/** Options of the main thread. */
 export interface DeciderOptions extends CommonOptions {
   readonly settings: Settings;
   /**
-   * What the operator has set about offers, as of now: asked at the beginning of a term and often while this member
-   * leads, and the same object until something is set otherwise. Without it what the log says holds on.
+   * Returns the configured allocation policy. Called at the start of a term and periodically while leading, and must
+   * return the same object until the policy changes. If omitted, the policy in the log stays in effect.
    */
   policy?(): Policy;
-  /** For digests of the state; without it one in plain JavaScript, at a seventh of the speed. */
+  /** Computes state digests. The default is pure JavaScript and seven times slower. */
   readonly newHash?: NewHash;
-  /** The process must end: its disk or its state can no longer be trusted. */
+  /** The process must exit, because its disk or state can no longer be trusted. */
   onFatal(reason: string, cause: FatalCause): void;
 }
 
-/** Both in one thread. */
+/** Options for running both sides in one thread. */
 export interface MasterOptions extends MemberOptions, DeciderOptions {}
 
 export interface MasterMember {
   readonly id: MemberId;
-  /** Where the other members reach its Raft port. */
+  /** The advertised Raft address. */
   readonly raftAddress: string;
   /** `host:port` of its API. */
   readonly apiAddress: string;
 }
 
 export type FatalCause =
-  /** Log or snapshot cannot be read or written. */
+  /** The log or a snapshot cannot be read or written. */
   | "disk"
   /** This member's state differs from the leader's. */
   | "diverged"

@@ -1,7 +1,7 @@
-// The leader's way of a command: decide, evolve at once, gather the events of a turn into one entry, propose it, and
-// release effects and outcomes when it is committed. Several entries are in flight; everything keeps the order of the
-// calls. If leadership is lost, what is in flight is abandoned and the master rebuilds the state. When an entry is
-// proposed the state is as of that entry and no further, so that a checkpoint may be taken there.
+// The leader's command pipeline. It decides each command, applies its events immediately, batches the events of one
+// tick into an entry and proposes it. Effects and outcomes are released in submission order when the entry commits. If
+// leadership is lost, inflight entries are abandoned and the master rebuilds its state. When an entry is proposed, the
+// state reflects exactly that entry, so a checkpoint can be taken there.
 
 import { asWallMillis, type LogIndex, type Millis, type WallMillis } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
@@ -28,20 +28,20 @@ import type { Outcome } from "./types.ts";
 export interface PipelineOptions {
   readonly replica: Replica;
   readonly clock: Clock;
-  /** Largest payload that `propose` takes. */
+  /** The largest payload that `propose` accepts. */
   readonly entryBytesMax: number;
-  /** Payloads proposed and not yet committed; from here on commands wait. `propose` must take one more at this point. */
+  /** Commands wait once this many bytes are uncommitted. `propose` must still accept one more entry at the limit. */
   readonly bytesInFlightMax: number;
   context(now: Millis, wall: WallMillis): Context;
   decide(state: ClusterState, command: Command, context: Context): Decision;
-  /** Whether `propose` would take an entry now; not while leadership is handed over. Commands wait until it does. */
+  /** False while `propose` would reject an entry, as during a leadership transfer. Commands wait meanwhile. */
   accepts(): boolean;
-  /** Appends to the log; null if that is impossible: the pipeline stops there, with the state ahead of the log. */
+  /** Appends an entry. A null result stops the pipeline, with the state ahead of the log. */
   propose(payload: Uint8Array): LogIndex | null;
-  /** After each proposed entry, with the state as of that entry: a chance to take a checkpoint. */
+  /** Called after each proposal, while the state reflects exactly that entry. */
   onProposed(index: LogIndex, events: readonly Event[]): void;
   deliver(effect: Effect): void;
-  /** It has stopped by itself: an assertion failed or `propose` gave null. The state must not be used any more. */
+  /** An assertion failed or `propose` returned null. The pipeline has stopped and the state must not be used. */
   onFailure(error: unknown): void;
 }
 
@@ -50,7 +50,7 @@ interface Submitted {
   readonly done: (outcome: Outcome) => void;
 }
 
-/** What one command led to. */
+/** The result of one command. */
 interface Decided {
   readonly events: readonly Event[];
   readonly effects: readonly Effect[];
@@ -99,7 +99,7 @@ export class Pipeline {
     return { queued: this.queue.size(), inFlight: this.entries.size() };
   }
 
-  /** Calls back when everything decided so far is committed; with false if leadership is lost before. */
+  /** Calls back with true once everything decided so far is committed, or with false if leadership is lost first. */
   whenSettled(done: (committed: boolean) => void): void {
     const last = this.entries.last();
     if (this.stopped) done(false);
@@ -123,7 +123,7 @@ export class Pipeline {
     if (this.queue.size() > 0) this.askFlush();
   }
 
-  /** Leadership is lost: nobody waits any longer. What is in flight may or may not be committed by the next leader. */
+  /** Fails all pending commands after leadership is lost. The next leader may still commit the inflight entries. */
   abandon(outcome: Outcome): void {
     this.stopped = true;
     while (this.entries.size() > 0) {
@@ -140,7 +140,7 @@ export class Pipeline {
     this.options.clock.after(delayMs, () => this.flush());
   }
 
-  /** One entry in a turn: between two of them heartbeats leave and answers are read, however much is queued. */
+  /** Proposes one entry per tick, so that I/O is served between entries however long the queue is. */
   private flush(): void {
     this.flushAsked = false;
     if (!this.mayDecide()) return;
@@ -167,13 +167,13 @@ export class Pipeline {
   }
 
   /**
-   * Ends before a command whose events would not fit into the entry; that one is decided anew for the next. Ends after a
-   * part of a command; the rest of it comes first in the next.
+   * The batch ends before a command whose events do not fit, and that command is decided again for the next entry. It
+   * also ends after a partially executed command, whose continuation goes first in the next entry.
    */
   private decideBatch(): Batch {
     const { replica, clock, entryBytesMax } = this.options;
     const now = replica.now();
-    // Older formats have one time for all.
+    // Older formats store only one timestamp.
     const wall = asWallMillis(replica.state().format < WALL_TIME_SINCE ? now : clock.wallMs());
     const context = this.options.context(now, wall);
     const decided: Decided[] = [];
@@ -239,7 +239,7 @@ export class Pipeline {
     const index = this.options.propose(payload);
     if (index === null) {
       for (const { done } of decided) done({ kind: "unknown" });
-      this.fail(new Error("the log takes no entry though this member leads"));
+      this.fail(new Error("the log rejected an entry although this member is the leader"));
       return;
     }
     this.options.replica.markEntry(index, payload.length);
@@ -255,7 +255,9 @@ export class Pipeline {
     this.options.onProposed(index, events);
   }
 
-  /** What changed nothing may still rest on what is in flight: it is told after that. */
+  /**
+   * A command without events may still depend on uncommitted state, so its outcome waits for the last inflight entry.
+   */
   private releaseWithLast(decided: readonly Decided[]): void {
     const last = this.entries.last();
     if (last === undefined) for (const one of decided) this.release(one);
@@ -273,14 +275,14 @@ export class Pipeline {
   }
 }
 
-/** Only the last part says that all is done; if leadership is lost, that is told for the rest, which waits. */
+/** The callback for a non-final part of a command. Success and loss of leadership are reported by the continuation. */
 function onPart(done: Submitted["done"]): Submitted["done"] {
   return (outcome) => {
     if (outcome.kind === "overloaded") done(outcome);
   };
 }
 
-/** A part is in the log already. */
+/** The callback for a continuation. Part of the command is already in the log, so "not-leader" becomes "unknown". */
 function onRest(done: Submitted["done"]): Submitted["done"] {
   return (outcome) => done(outcome.kind === "not-leader" ? { kind: "unknown" } : outcome);
 }

@@ -1,18 +1,18 @@
-// First in, first out, without the cost of Array.shift on long queues.
+// A FIFO queue that avoids the cost of Array.shift on long arrays.
 import { assert } from "../kernel/assert.ts";
 
 export interface Queue<Item> {
   push(item: Item): void;
-  /** Puts an item before all others. */
+  /** Adds an item at the front. */
   unshift(item: Item): void;
-  /** The oldest; the queue must not be empty. */
+  /** Removes and returns the oldest item. The queue must not be empty. */
   shift(): Item;
   first(): Item | undefined;
   last(): Item | undefined;
   size(): number;
 }
 
-/** Slots given free in front before the array is cut. */
+/** The number of free slots at the front above which the array may be compacted. */
 const FREE_SLOTS_MAX = 1024;
 
 export function createQueue<Item>(): Queue<Item> {
@@ -25,7 +25,7 @@ export function createQueue<Item>(): Queue<Item> {
       else items.unshift(item);
     },
     shift() {
-      assert(head < items.length, "the queue is not empty");
+      assert(head < items.length, "the queue must not be empty");
       const item = items[head] as Item;
       items[head++] = undefined;
       if (head > FREE_SLOTS_MAX && head * 2 > items.length) {

@@ -1,4 +1,4 @@
-// How a master sets up its member of the Raft group.
+// Builds the Raft node's options from the master's.
 import { type RaftNodeOptions, type StateMachine, TRAILING_ENTRIES_MAX } from "../raft/index.ts";
 import { FORMAT_VERSION } from "../state/migrations/index.ts";
 import { SNAPSHOT_INTERVAL_ENTRIES } from "./limits.ts";
@@ -39,7 +39,9 @@ export function snapshotInterval({ tuning }: Pick<MemberOptions, "tuning">): num
   return tuning?.snapshotIntervalEntries ?? SNAPSHOT_INTERVAL_ENTRIES;
 }
 
-/** With snapshots often, few entries are kept in front of each: the log stays about one and a half intervals long. */
+/**
+ * Retains fewer entries before a snapshot when snapshots are frequent, so that the log stays about 1.5 intervals long.
+ */
 function trailingEntries(interval: number): number {
   return Math.min(TRAILING_ENTRIES_MAX, Math.ceil(interval / 2));
 }

@@ -1,4 +1,4 @@
-// The state of a master that has led, made anew from snapshot and committed log: it was ahead of what is committed.
+// Rebuilds a former leader's state from the snapshot and the committed log, because it was ahead of the commit index.
 import { asIndex } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
 import type { Entry } from "../raft/index.ts";
@@ -10,17 +10,16 @@ export interface Rebuilding {
   readonly replica: Replica;
   readonly node: Pick<RemoteMember, "readCommitted" | "readSnapshot" | "committed">;
   readonly clock: Clock;
-  /** Takes the newest snapshot as the state. */
+  /** Replaces the state with a snapshot's. */
   restore: Parameters<RemoteMember["readSnapshot"]>[0];
   apply(entry: Entry): void;
-  /** All that is committed is applied: what is committed from now on is applied as usual. */
+  /** Called once all committed entries are applied. Normal operation resumes. */
   caughtUp(): void;
   isStopped(): boolean;
 }
 
 /**
- * To be repeated until it has caught up: a newer snapshot may come in between, so that entries after the one that was read
- * are gone.
+ * Must be repeated until `caughtUp` is called: a newer snapshot may compact the entries that follow the restored one.
  */
 export async function replay(rebuilding: Rebuilding): Promise<void> {
   const { replica, node, clock, restore, apply, isStopped } = rebuilding;
@@ -32,7 +31,7 @@ export async function replay(rebuilding: Rebuilding): Promise<void> {
     const next = entries[0]?.index ?? commit + 1;
     if (next > replica.index() + 1) return;
     if (entries.length === 0) {
-      // More may have been told to be committed between the answer and this turn.
+      // The commit index may have advanced since the response was sent.
       if (node.committed() > replica.index()) continue;
       rebuilding.caughtUp();
       return;

@@ -1,14 +1,14 @@
-// What a master does about a damaged log: with peers to make it good it goes back to what comes before the damage; a
-// cluster's only voter has nobody to ask and refuses, so that an operator decides (`tepui recover`, or a backup).
+// Chooses how a master handles a corrupt log. With peers, it truncates the log and lets the leader repair it. A
+// cluster's only voter refuses to start, so that an operator can run `tepui recover` or restore a backup.
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { DamagedLog, RepairChoice } from "../log/index.ts";
 import { isOwn, type Membership, unpackMembership } from "../raft/index.ts";
 import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "./membership-header.ts";
 
-/** Tag and version byte in front of an entry's membership. */
+/** The tag and version bytes before the membership in an entry. */
 const ENTRY_HEAD_BYTES = 2;
 
-/** @param configured the founding members, for a log that holds no membership yet; empty for one that joins */
+/** @param configured the initial members, used if the log has no membership yet; empty for a joining member */
 export function repairWithPeers(
   self: MemberId,
   configured: readonly MemberId[],
@@ -25,19 +25,19 @@ export function repairWithPeers(
 }
 
 interface Found {
-  /** Of the entry, or of the snapshot that it is in front of. */
+  /** The index of the entry or snapshot that contains the membership. */
   readonly index: LogIndex;
   readonly membership: Membership | null;
 }
 
-/** A membership counts from when it is appended, so the newest entry that holds one is the newest of the entries'. */
+/** A membership takes effect when it is appended, so the last membership entry is the current one. */
 function lastInEntries({ entries }: DamagedLog): Found | null {
   const newest = entries.findLast((entry) => entry.payload.length > 0 && isOwn(entry));
   if (newest === undefined) return null;
   return { index: newest.index, membership: unpackMembership(newest.payload.subarray(ENTRY_HEAD_BYTES)) };
 }
 
-/** The entries before the damage may end before the snapshot does. */
+/** The snapshot may be newer than the entries before the corruption. */
 async function ofSnapshot(damaged: DamagedLog): Promise<Found | null> {
   const reader = await damaged.readSnapshot();
   if (reader === undefined) return null;

@@ -1,5 +1,5 @@
-// One replica's copy of the cluster: applies entries to the state, and takes and compares snapshots at the indexes on
-// which all replicas do. It knows nothing of leadership: on a leader the pipeline evolves the state ahead of commits.
+// One replica of the cluster state. Applies entries, takes checkpoints at the same indexes as all other replicas, and
+// compares their digests. On the leader, the pipeline applies events before they commit.
 
 import { assert, InvariantError } from "../kernel/assert.ts";
 import { asIndex, type LogIndex, type Millis } from "../kernel/ids.ts";
@@ -17,60 +17,60 @@ import { ClusterClock } from "./cluster-clock.ts";
 import { ClusterCounts } from "./counts/cluster-counts.ts";
 import { OWN_DIGESTS_MAX, SNAPSHOT_INTERVAL_ENTRIES } from "./limits.ts";
 
-/** The state as of one index, packed in slices while the replica goes on. */
+/** The state at one index, encoded incrementally while the replica keeps applying entries. */
 export interface Checkpoint {
   readonly index: LogIndex;
-  /** The next chunk of the snapshot; null after the last. */
+  /** Returns the next chunk of the snapshot, or null after the last. */
   next(): Uint8Array | null;
-  /** The last chunk has been made, and the digest is known. */
+  /** True once the last chunk is encoded and the digest is known. */
   over(): boolean;
   digest(): string;
-  /** Not wanted any more. */
+  /** Cancels the checkpoint. */
   abandon(): void;
 }
 
 export interface Replica {
   state(): ClusterState;
-  /** Kept up to the state. */
+  /** Gauges and counters that follow the state. */
   readonly counts: ClusterCounts;
   /** Index of the newest entry whose events are in the state. */
   index(): LogIndex;
   /** Applies one committed entry; an empty payload is Raft's own no-op. */
   applyEntry(index: LogIndex, payload: Uint8Array): void;
-  /** The cluster's own clock: never before the time of the newest entry. */
+  /** The cluster clock. Never earlier than the newest entry's timestamp. */
   now(): Millis;
-  /** Applies events of an entry that is about to be proposed; `markEntry` follows with its index. */
+  /** Applies an event that is about to be proposed. Call `markEntry` once its index is known. */
   evolveAhead(event: Event, time: Millis, wall: Millis): void;
-  /** @param bytes of its payload */
+  /** @param bytes the size of the entry's payload */
   markEntry(index: LogIndex, bytes: number): void;
   /** Whether a checkpoint is due at the newest entry. */
   isCheckpointDue(): boolean;
-  /** Whether the state holds events of entries after this one, or of one that has no index yet. */
+  /** True if the state includes events after this index, or events that have no index yet. */
   isAheadOf(index: LogIndex): boolean;
-  /** Forgets all and begins again from a snapshot's state, or from nothing. A checkpoint under way may be finished. */
+  /** Replaces the state with a restored or empty one. A checkpoint in progress can still finish. */
   reset(index: LogIndex, restored: ClusterState | null): void;
-  /** Begins one at the newest entry; none must be under way. */
+  /** Starts a checkpoint at the newest entry. No other checkpoint may be in progress. */
   checkpoint(): Checkpoint;
-  /** `before` is told of every event ahead of its being applied to this state, until the returned function is called. */
+  /** Calls `before` ahead of each event, until the returned function is called or the state is replaced. */
   watch(before: (event: Event) => void): () => void;
-  /** The newest own digest that no leader has recorded yet. */
+  /** The newest local digest that no leader has recorded yet. */
   unrecordedDigest(): { readonly index: LogIndex; readonly digest: string } | null;
 }
 
 export interface ReplicaTuning {
-  /** Entries between checkpoints; the same on every member. */
+  /** Entries between checkpoints. Must be the same on every member. */
   readonly intervalEntries?: number;
-  /** Weight of the units in a chunk of a snapshot; the same on every member. */
+  /** The size of a snapshot chunk in units. Must be the same on every member. */
   readonly chunkUnitsMax?: number;
   readonly newHash?: NewHash;
-  /** The last entry that the log held when this process opened it: nothing up to there is counted as news. */
+  /** The log's last index at startup. Entries up to it do not increment counters. */
   readonly opened?: LogIndex;
 }
 
 /**
- * @param clock of this machine
- * @param onDivergence called with both digests when this replica's state differs from the leader's at an index: the
- * process must end, for one of the two is wrong (invariant 3 of the design).
+ * @param clock the local clock
+ * @param onDivergence called with both digests if this replica's state differs from the leader's. The process must then
+ * exit (design invariant 3).
  */
 export function createReplica(
   clock: Pick<Clock, "monotonicMs" | "wallMs">,
@@ -84,13 +84,13 @@ export function createReplica(
   let index = asIndex(0);
   let unmarked = false;
   let due = false;
-  /** Of the state that is now evolved, and not over yet. */
+  /** The unfinished checkpoint of the current state, if any. */
   let walk: Walk | null = null;
   const ownDigests = new Map<LogIndex, string>();
-  /** Of the state that is now evolved. */
+  /** The watchers of the current state. */
   const watchers = new Set<(event: Event) => void>();
 
-  /** @param at index of its entry; null if it has none yet */
+  /** @param entryIndex null if the event has not been proposed yet */
   function evolveOne(event: Event, time: Millis, wall: Millis, at: LogIndex | null): void {
     walk?.before(event);
     for (const before of watchers) before(event);
@@ -106,7 +106,7 @@ export function createReplica(
     ownDigests.delete(at);
   }
 
-  /** The leader may have finished the same checkpoint long before. */
+  /** The leader may already have recorded its digest for the same checkpoint. */
   function keepDigest(at: LogIndex, digest: string): void {
     ownDigests.set(at, digest);
     const recorded = state.digests.find((one) => one.index === at);
@@ -118,8 +118,8 @@ export function createReplica(
   }
 
   function checkpoint(): Checkpoint {
-    assert(!unmarked, "a checkpoint is taken between two entries", { index });
-    assert(walk === null, "one checkpoint is under way at a time", { index });
+    assert(!unmarked, "a checkpoint must start between two entries", { index });
+    assert(walk === null, "another checkpoint is in progress", { index });
     const at = index;
     const mine = beginWalk(state, tuning.chunkUnitsMax, tuning.newHash);
     if (mine.over()) keepDigest(at, mine.digest());
@@ -150,7 +150,7 @@ export function createReplica(
     counts,
     index: () => index,
     applyEntry(at, payload) {
-      assert(at === index + 1, "entries are applied in order", { at, index });
+      assert(at === index + 1, "entries must be applied in order", { at, index });
       index = at;
       due = false;
       if (isOwn({ payload })) return;
@@ -166,7 +166,7 @@ export function createReplica(
       evolveOne(event, time, wall, null);
     },
     markEntry(at, bytes) {
-      assert(at > index, "a proposed entry is newer than all applied", { at, index });
+      assert(at > index, "a proposed entry must follow all applied entries", { at, index });
       index = at;
       counts.entryDone(at);
       unmarked = false;
@@ -199,7 +199,7 @@ export function createReplica(
   };
 }
 
-/** What does not decode was written by a newer version, or not by this program: going on would lose it. */
+/** An undecodable entry comes from a newer version or another program. Skipping it would lose data. */
 function readable<Value>(result: Result<Value, DecodeError>): Value {
   if (!result.ok) throw new InvariantError(result.error.message);
   return result.value;

@@ -1,4 +1,4 @@
-// A cluster's state from the bytes of a snapshot file, in short turns: heartbeats and answers go on in between.
+// Restores the cluster state from a snapshot, yielding to the event loop regularly.
 import { InvariantError } from "../kernel/assert.ts";
 import type { Clock } from "../kernel/ports.ts";
 import { createSnapshotDecoder, type SnapshotDecoder } from "../state/checkpoint/decoder.ts";
@@ -7,7 +7,7 @@ import type { ClusterState } from "../state/model.ts";
 import { TURN_MS, TURN_STEPS } from "./limits.ts";
 import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "./membership-header.ts";
 
-/** @throws InvariantError if a newer version is needed to read it: going on without it would lose it */
+/** @throws InvariantError if the snapshot needs a newer version of Tepui */
 export async function stateFrom(chunks: AsyncIterable<Uint8Array>, clock: Clock): Promise<ClusterState> {
   const decoder = createSnapshotDecoder();
   const turns = new TurnBudget(clock);
@@ -20,7 +20,10 @@ export async function stateFrom(chunks: AsyncIterable<Uint8Array>, clock: Clock)
   return state.value;
 }
 
-/** Ends a turn after some milliseconds of work, and after some steps for clocks that stand still in between. */
+/**
+ * Yields to the event loop after a time limit, or after a step limit because simulated clocks do not advance during
+ * work.
+ */
 export class TurnBudget {
   readonly #clock: Clock;
   #startedMs: number;
@@ -31,7 +34,7 @@ export class TurnBudget {
     this.#startedMs = clock.monotonicMs();
   }
 
-  /** After each step of work. */
+  /** Call after each step of work. */
   async step(): Promise<void> {
     this.#steps += 1;
     if (this.#steps < TURN_STEPS && this.#clock.monotonicMs() - this.#startedMs < TURN_MS) return;
@@ -47,7 +50,7 @@ function stepped(decoder: SnapshotDecoder): boolean {
   return step.value;
 }
 
-/** What follows the membership in a snapshot file. */
+/** Yields a snapshot's content without its membership header. */
 async function* contentOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let head: Uint8Array | null = new Uint8Array();
   for await (const chunk of chunks) {

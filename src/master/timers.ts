@@ -1,4 +1,4 @@
-// Timers that end together: those of a leader's term.
+// A set of timers that can be canceled together.
 import type { Clock, Timer } from "../kernel/ports.ts";
 
 export class Timers {
@@ -17,7 +17,7 @@ export class Timers {
     this.running.add(timer);
   }
 
-  /** The first time after one period. */
+  /** The first run is after one period. */
   every(periodMs: number, action: () => void): void {
     this.after(periodMs, () => {
       this.every(periodMs, action);

@@ -1,5 +1,5 @@
-// What the master offers to the rooms around it, and what it wants of them. The api submits commands and delivers
-// effects; it never touches state but to read it.
+// The master's public interface. The API layer submits commands, delivers effects and reads the state, but never
+// modifies it.
 import type { GroupId, LogIndex, MemberId, Millis, Term, WallMillis } from "../kernel/ids.ts";
 import type { ArchiveHealth } from "../log/index.ts";
 import type { Command, Rejection } from "../state/commands.ts";
@@ -13,77 +13,80 @@ import type { MembershipChange, MembersOutcome, MemberView, TransferOutcome } fr
 
 export interface Master {
   start(): Promise<void>;
-  /** Hands leadership over if it leads, then stops; the data directory can be opened again. */
+  /** Transfers leadership if necessary, then stops and closes the data directory. */
   stop(): Promise<void>;
   /**
-   * Decides a command and, if it gave events, waits until they are committed. Commands are decided in the order of the
-   * calls; outcomes come in that order too. Never rejects.
+   * Decides a command and waits for its events to commit. Commands are decided and resolved in call order. Never
+   * rejects.
    */
   submit(command: Command): Promise<Outcome>;
-  /** The same for commands that come in masses: without a promise for each. `done` may be called before this returns. */
+  /** Like `submit`, without allocating a promise. `done` may be called synchronously. */
   submitWithCallback(command: Command, done: (outcome: Outcome) => void): void;
   status(): MasterStatus;
-  /** The live state, to be read and not kept. On a leader it may be ahead of what is committed: see `settled`. */
+  /** The live state. Do not modify or retain it. On the leader it may include uncommitted events: see `confirmRead`. */
   state(): ClusterState;
-  /** What the cluster has and what has happened in it, kept up by every event; to be read only. */
+  /** Cluster gauges and counters. Read-only. */
   counts(): ClusterCounts;
-  /** How the parts of this master work. Never waits long, and never rejects. */
+  /** Collects the master's internal metrics. Resolves quickly and never rejects. */
   measure(): Promise<MasterMeasures>;
-  /** The cluster's own clock, by which deadlines, filters and the age of offers are measured; see `ClusterState.time`. */
+  /** The cluster clock, used for deadlines, filters and offer ages. See `ClusterState.time`. */
   now(): Millis;
   /**
-   * For who reads `state()` over several turns: `before` is told of every event ahead of its being applied, until the
-   * returned function is called or another state takes the place of this one, which then changes no more.
+   * For reading `state()` across several ticks. Calls `before` ahead of each event, until the returned function is
+   * called or the state is replaced. A replaced state no longer changes.
    */
   watch(before: (event: Event) => void): () => void;
   /**
-   * Resolves to true when all that `state()` shows at the time of the call is committed and this master is confirmed to
-   * lead: a read that is answered after it is linearizable. False if leadership was lost meanwhile.
+   * Resolves to true once the current `state()` is committed and leadership is confirmed, which makes a read of it
+   * linearizable. Resolves to false if leadership is lost.
    */
   confirmRead(): Promise<boolean>;
-  /** Committed entries with events, from this index on, as far back as the log is kept in memory; not always all. */
+  /** Returns a page of decoded committed entries from this index, if they are still in memory. */
   history(from: LogIndex): Promise<readonly HistoryEntry[]>;
-  /** The same as bytes, Raft's own among them, and how far the log is committed. */
+  /** Like `history`, but undecoded and including Raft's internal entries. Also returns the commit index. */
   committedFrom(from: LogIndex): Promise<{
     readonly entries: readonly { readonly index: LogIndex; readonly payload: Uint8Array }[];
     readonly commit: LogIndex;
   }>;
-  /** Who belongs to the cluster, as far as this master knows, in the order of their ids. */
+  /** The members known to this master, sorted by id. */
   members(): readonly MemberView[];
-  /** Adds, promotes or removes one member; resolves when that is committed. Never rejects. */
+  /** Adds, promotes or removes one member, and resolves when the change commits. Never rejects. */
   changeMembers(change: MembershipChange): Promise<MembersOutcome>;
-  /** Hands leadership to this voter, or to the one that is furthest; resolves when another leads. Never rejects. */
+  /**
+   * Transfers leadership to the given voter, or to the most up-to-date one. Resolves when there is a new leader or the
+   * transfer fails. Never rejects.
+   */
   transferLeadership(to: MemberId | null): Promise<TransferOutcome>;
-  /** Where effects go. One sink; given before start. */
+  /** Sets the single effect sink. Call before `start`. */
   attach(sink: EffectSink): void;
 }
 
 export interface HistoryEntry {
   readonly index: LogIndex;
   readonly term: Term;
-  /** On the cluster's own clock. */
+  /** The cluster clock's time. */
   readonly time: Millis;
   readonly wall: WallMillis;
   readonly events: readonly Event[];
 }
 
 export type Outcome =
-  /** Done and durable on a majority; or nothing needed to be done. */
+  /** The command is committed, or needed no change. */
   | { readonly kind: "done"; readonly reply: Reply | null }
   | { readonly kind: "rejected"; readonly rejection: Rejection }
-  /** Nothing has happened; ask the leader. */
+  /** The command was not executed. Retry on the leader. */
   | { readonly kind: "not-leader"; readonly leader: MemberId | null }
-  /** Nothing has happened: the queue of uncommitted work is full, or its events are too much for one entry. */
+  /** The command was not executed: the queue is full, or its events do not fit in one entry. */
   | { readonly kind: "overloaded" }
-  /** Leadership was lost before the commit: it may happen or not; ask the next leader. */
+  /** Leadership was lost before the commit. The next leader may or may not commit the command. */
   | { readonly kind: "unknown" };
 
 export interface EffectSink {
-  /** In the order of the log, after commit, on the leader only. Must not block or throw. */
+  /** Called on the leader only, after commit, in log order. Must not block or throw. */
   deliver(effect: Effect): void;
-  /** This master has begun to lead and takes commands. */
+  /** This master has become the leader and accepts commands. */
   onLeading(term: Term): void;
-  /** It does not lead, or another member does now: every stream and agent connection is to be closed. */
+  /** This master is not the leader, or the leader has changed. All streams and agent connections must be closed. */
   onNotLeading(leader: MemberId | null): void;
 }
 
@@ -92,18 +95,18 @@ export interface MasterStatus {
   readonly role: "follower" | "precandidate" | "candidate" | "leader";
   readonly term: Term;
   readonly leader: MemberId | null;
-  /** It leads, has applied all of the log and takes commands. */
+  /** True if this master is the leader, has applied the whole log and accepts commands. */
   readonly ready: boolean;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
   readonly lastIndex: LogIndex;
-  /** Events applied since the log began (from the newest snapshot's count on). */
+  /** The total number of events applied, including those covered by the snapshot. */
   readonly events: number;
-  /** Which group of masters this one belongs to; null while it knows of none. */
+  /** The Raft group id, or null if it is not known yet. */
   readonly groupId: GroupId | null;
-  /** Why this master does not stand for election, and what helps where nobody leads; null if it does. */
+  /** Why this master cannot campaign and how to fix that, or null if it can. */
   readonly impediment: string | null;
-  /** Whether the archive of its log works; null without one. */
+  /** The health of the log archive, or null without an archive. */
   readonly archive: ArchiveHealth | null;
   readonly members: readonly MemberView[];
 }

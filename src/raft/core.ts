@@ -1,6 +1,5 @@
-// The consensus algorithm as a function: one input in, its effects out. No I/O, no clock, no randomness but the Random
-// in the state. The order in which effects must happen is written in io.ts. The same state and the same input always
-// give the same output.
+// The Raft algorithm as a deterministic state machine: each input returns its effects. It does no I/O, reads no clock
+// and uses only the Random in the state. io.ts specifies the order in which effects must be executed.
 import { assert, assertNever } from "../kernel/assert.ts";
 import type { LogIndex } from "../kernel/ids.ts";
 import {
@@ -56,7 +55,7 @@ import {
 import { knownLeader, type RaftState } from "./state.ts";
 import { MEMBERSHIP_ENTRY_TAG, type Membership } from "./types.ts";
 
-/** Takes one input, changes the state, and returns what is to be done about it. */
+/** Applies one input to the state and returns the effects. */
 export function step(state: RaftState, input: Input): Output {
   const out = emptyOutput();
   const { commit: commitBefore, membership, role } = state;
@@ -74,7 +73,7 @@ export function step(state: RaftState, input: Input): Output {
   return out;
 }
 
-/** Stands for election now instead of at the next timeout; pre-vote decides as always. For tests and operators. */
+/** Campaigns immediately instead of at the next timeout, starting with a pre-vote. For tests and operators. */
 export function campaign(state: RaftState): Output {
   const out = emptyOutput();
   if (state.role.kind !== "leader" && mayStand(state)) becomePreCandidate(state, out);
@@ -84,7 +83,7 @@ export function campaign(state: RaftState): Output {
   return out;
 }
 
-/** The outcome of a change that this step has committed; a joint configuration is only half of one. */
+/** Returns the final membership of a change that this step committed. A joint configuration does not count. */
 function settledChange(state: RaftState, commitBefore: LogIndex): Membership | null {
   const { index, membership } = current(state);
   const settled = index > commitBefore && index <= state.commit && !isJoint(membership);
@@ -160,8 +159,8 @@ function onTick(state: RaftState, out: Output): void {
 
 function onPropose(state: RaftState, payloads: readonly Uint8Array[], out: Output): void {
   for (const payload of payloads) {
-    assert(payload.length > 0, "an empty payload is a leader's no-op");
-    assert(payload[0] !== MEMBERSHIP_ENTRY_TAG, "the membership is changed by change-membership only");
+    assert(payload.length > 0, "an empty payload is reserved for the leader's no-op");
+    assert(payload[0] !== MEMBERSHIP_ENTRY_TAG, "membership entries must be proposed with change-membership");
     assert(payload.length <= ENTRY_BYTES_MAX, "an entry is too large", { bytes: payload.length });
   }
   out.proposal = propose(state, payloads, out);
@@ -175,16 +174,20 @@ function onPersisted(state: RaftState, write: number, out: Output): void {
 
 function onMessage(state: RaftState, message: Message, out: Output): void {
   if (message.to !== state.self || isStrange(state, message)) {
-    out.trace.push({ level: "warn", event: "raft.stranger", facts: { from: message.from, to: message.to } });
+    out.trace.push({
+      level: "warn",
+      event: "raft.unknown-peer",
+      facts: { from: message.from, to: message.to },
+    });
     return;
   }
   noteSpeaker(state, message);
-  // Pre-votes speak of a future term and change nobody's present one; whose log is good may have fallen behind.
+  // A pre-vote is about a future term, so it changes no term. An up-to-date candidate may have a stale term.
   if (message.kind === "pre-vote") {
     onPreVote(state, message, out);
     return;
   }
-  // It is true in any term.
+  // An objection is valid in any term.
   if (message.kind === "objection") {
     onObjection(state, message, out);
     return;
@@ -201,8 +204,8 @@ function onMessage(state: RaftState, message: Message, out: Output): void {
 }
 
 /**
- * Candidates and leaders may be strangers: their membership may be newer than ours. Answers may not, for only members are
- * asked; nor may another leader of the term in which this member leads.
+ * Requests from non-members are allowed, because the sender's membership may be newer than ours. Responses from
+ * non-members are not, nor is a leader's message in a term that this member leads.
  */
 function isStrange(state: RaftState, message: Message): boolean {
   if (everyMember(state.membership).includes(message.from)) return false;
@@ -221,7 +224,7 @@ function isStrange(state: RaftState, message: Message): boolean {
   }
 }
 
-/** The sender's term is over: it is told so, unless it was only answering. */
+/** Responds to a request from a stale term with the current term. Stale responses are dropped. */
 function onStale(state: RaftState, message: Message, out: Output): void {
   const { self: from, term } = state;
   const to = message.from;
@@ -233,7 +236,7 @@ function onStale(state: RaftState, message: Message, out: Output): void {
   if (leads) out.messages.push({ kind: "heartbeat-reply", from, to, term, round: 0 });
 }
 
-/** The message is of the current term, or answers a pre-vote. */
+/** Handles a message of the current term, or a pre-vote response. */
 function handle(
   state: RaftState,
   message: Exclude<Message, { kind: "pre-vote" | "objection" }>,

@@ -1,4 +1,4 @@
-// The public face of this room: the node for the master, the core for simulations and tools.
+// The public interface of the Raft module.
 
 export { ENTRY_BYTES_MAX, type RaftTuning, TRAILING_ENTRIES_MAX, UNCOMMITTED_BYTES_MAX } from "./limits.ts";
 export { drawGroupId } from "./membership/group-id.ts";

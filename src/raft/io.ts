@@ -1,14 +1,12 @@
-// What goes into the core and what comes out of it.
+// The inputs and outputs of the Raft core.
 //
-// The order law, which the core itself keeps:
-//  1. Writes are to be made durable in the order of their numbers; `persisted` reports the number of the last durable
-//     write, which stands for all before it.
-//  2. `messages` may leave at once and in any order with the write of the same output. What promises something
-//     (votes, requests for votes, acknowledgements of entries) is held back inside the core until the writes that it
-//     promises are reported durable; it then is among the messages of that output.
-//  3. A leader's appends leave in parallel with its own write; it counts itself only after its own `persisted`.
-//  4. Committed entries may be applied at once: a quorum holds them durably, although this member's write may be
-//     under way. `restore` comes before the committed entries of the same output.
+// Ordering rules:
+// 1. Writes must become durable in order. `persisted` reports the last durable write and implies all earlier ones.
+// 2. `messages` may be sent immediately, concurrently with the write in the same output. The core withholds votes, vote
+// requests and append acknowledgments until the writes that they depend on are durable.
+// 3. A leader sends appends in parallel with its own write, and counts itself toward the quorum only after `persisted`.
+// 4. Committed entries may be applied immediately, even before the local write is durable. `restore` must run before
+// the committed entries of the same output.
 import type { LogIndex, MemberId, Term } from "../kernel/ids.ts";
 import type { Message } from "./messages.ts";
 import type { Role } from "./state.ts";
@@ -22,40 +20,39 @@ import type {
 } from "./types.ts";
 
 export type Input =
-  /** One tick of time has passed. */
   | { readonly kind: "tick" }
   | { readonly kind: "message"; readonly message: Message }
-  /** Payloads for the end of the log, none empty, each at most ENTRY_BYTES_MAX. Answered by `proposal`. */
+  /** Appends payloads of 1 to ENTRY_BYTES_MAX bytes. The result is in `proposal`. */
   | { readonly kind: "propose"; readonly payloads: readonly Uint8Array[] }
   /** All writes up to this number are durable. */
   | { readonly kind: "persisted"; readonly write: number }
-  /** Reads that share a round; each is answered in `reads` under its id, perhaps by a later step. */
+  /** Reads that share a heartbeat round. Each result appears in `reads`, in this or a later step. */
   | { readonly kind: "read-index"; readonly ids: readonly number[] }
-  /** Hand leadership to this member, or to the one that is furthest. Ignored by a member that does not lead. */
+  /** Transfers leadership to this member, or to the most up-to-date one. Ignored by non-leaders. */
   | { readonly kind: "transfer"; readonly to: MemberId | null }
   /** The connection to the member broke or messages to it were dropped. */
   | { readonly kind: "unreachable"; readonly member: MemberId }
   /** A new connection to or from the member is open. Comes before any message is sent on it. */
   | { readonly kind: "connected"; readonly member: MemberId }
-  /** The process woke so many ticks late, and not all of them will be counted. */
+  /** The process woke up this many ticks late. Some of them are dropped. */
   | { readonly kind: "clock-skipped"; readonly ticks: number }
-  /** The member's process is dead: its connection closed and nobody answers at its address. */
+  /** The member's process is dead: its connection closed and its address refuses new ones. */
   | { readonly kind: "leader-gone"; readonly member: MemberId }
-  /** A member that belongs to a group is connected to this one; null: none is any more. */
+  /** A member of an existing group has connected. Null means that none is connected any longer. */
   | { readonly kind: "founded-elsewhere"; readonly by: MemberId | null }
-  /** Change who belongs to the cluster. Answered by `change`, and by `changed` once it is committed. */
+  /** Starts a membership change. The result is in `change`, and in `changed` once it commits. */
   | { readonly kind: "change-membership"; readonly change: MembershipChange }
-  /** A snapshot that this member's state machine made of its own state is durable. */
+  /** A snapshot of the local state machine is durable. */
   | { readonly kind: "snapshot-saved"; readonly meta: SnapshotMeta }
-  /** Entries up to this index may be forgotten; the newest snapshot must cover them. */
+  /** Discards entries up to this index. The newest snapshot must cover them. */
   | { readonly kind: "compact"; readonly upTo: LogIndex }
-  /** A received piece is written; `offset` is where the next one starts. */
+  /** A received chunk is written. `offset` is the start of the next one. */
   | { readonly kind: "chunk-stored"; readonly meta: SnapshotMeta; readonly offset: number }
   /** A received snapshot is durable and is now the newest one. */
   | { readonly kind: "snapshot-received"; readonly meta: SnapshotMeta }
-  /** A piece that was asked for cannot be read: a newer snapshot has replaced that one. */
+  /** A requested chunk cannot be read, because a newer snapshot has replaced its snapshot. */
   | { readonly kind: "snapshot-gone"; readonly to: MemberId; readonly meta: SnapshotMeta }
-  /** Receiving failed or was given up; it may begin anew. */
+  /** Receiving failed or was aborted. It may be restarted. */
   | { readonly kind: "receive-failed"; readonly meta: SnapshotMeta };
 
 /** One write to storage. `resetTo` replaces the whole log by a snapshot and precedes the rest of the same write. */
@@ -64,7 +61,7 @@ export interface Write {
   readonly hardState: HardState | null;
   readonly entries: readonly Entry[];
   readonly resetTo: SnapshotMeta | null;
-  /** How far the cluster has committed. It is to be kept with the write; nothing but it may be in one. */
+  /** The commit index to persist. A write may contain nothing else. */
   readonly commit: LogIndex;
 }
 
@@ -81,7 +78,7 @@ export type ReadOutcome =
   | { readonly ok: true; readonly id: number; readonly index: LogIndex }
   | { readonly ok: false; readonly id: number; readonly reason: "not-leader" | "overloaded" };
 
-/** A piece of a snapshot is to be read and sent as a message `snapshot-chunk`. */
+/** Asks the driver to read a snapshot chunk and send it as a `snapshot-chunk` message. */
 export interface ChunkRequest {
   readonly to: MemberId;
   readonly term: Term;
@@ -89,10 +86,10 @@ export interface ChunkRequest {
   readonly offset: number;
 }
 
-/** What to do with the snapshot that is being received. */
+/** An instruction for the driver about the snapshot that is being received. */
 export type ReceiveStep =
   | { readonly kind: "begin"; readonly meta: SnapshotMeta }
-  /** Answer with `chunk-stored`, or with `snapshot-received` after the last piece. */
+  /** The driver responds with `chunk-stored`, or with `snapshot-received` after the last chunk. */
   | {
       readonly kind: "chunk";
       readonly meta: SnapshotMeta;
@@ -114,25 +111,25 @@ export interface TraceEvent {
   readonly facts: Readonly<Record<string, unknown>>;
 }
 
-/** Mutable while a step fills it, read-only for who receives it. */
+/** The effects of one step. The driver must not modify them. */
 export interface Output {
   messages: Message[];
   write: Write | null;
   committed: readonly Entry[];
   roleChange: RoleChange | null;
   proposal: ProposalOutcome | null;
-  /** The answer to `change-membership`. */
+  /** The result of `change-membership`. */
   change: ChangeOutcome | null;
-  /** The membership now in force here, when this step changed it: it may change back as long as it is not committed. */
+  /** The new membership, if this step changed it. It may revert until it is committed. */
   membership: Membership | null;
-  /** While this member led, the last entry of a change was committed: this is the membership that came out of it. */
+  /** On the leader: the final membership of a change that has just committed. */
   changed: Membership | null;
   reads: ReadOutcome[];
   chunkRequests: ChunkRequest[];
   receive: ReceiveStep[];
-  /** The state machine is to be replaced by the newest snapshot. */
+  /** The state machine must be restored from the newest snapshot. */
   restore: SnapshotMeta | null;
-  /** This member must end: an operator has to choose between two histories (promises.ts). Said in words. */
+  /** A fatal error message: two histories conflict and an operator must choose (commit-guard.ts). */
   conflict: string | null;
   trace: TraceEvent[];
 }

@@ -1,4 +1,4 @@
-// Every bound and every default of this room, in one place. Times become ticks here; the core knows ticks only.
+// Raft's limits and defaults, and the conversion from milliseconds to the core's ticks.
 import { assert } from "../kernel/assert.ts";
 
 const KIB = 1024;
@@ -6,54 +6,54 @@ const MIB = 1024 * KIB;
 
 /** Largest payload that propose accepts. */
 export const ENTRY_BYTES_MAX = 8 * MIB;
-/** Entries in one append message: it stops before this size, but always carries at least one entry. */
+/** The size limit for the entries in one append message. A single larger entry is still sent. */
 export const MESSAGE_BYTES_MAX = 1 * MIB;
 /** Entries in one append message. */
 export const MESSAGE_ENTRIES_MAX = 4096;
-/** Append messages sent to a follower and not yet answered. */
+/** Unacknowledged append messages per follower. */
 export const INFLIGHT_MESSAGES_MAX = 128;
-/** Bytes of entries sent to a follower and not yet answered. */
+/** Unacknowledged entry bytes per follower. */
 export const INFLIGHT_BYTES_MAX = 16 * MIB;
-/** Bytes of memory that a leader has accepted and not committed; beyond it propose answers "overloaded". */
+/** The memory limit for a leader's uncommitted entries. Above it, `propose` returns "overloaded". */
 export const UNCOMMITTED_BYTES_MAX = 64 * MIB;
-/** One piece of a snapshot on the wire. */
+/** The size of a snapshot chunk on the wire. */
 export const SNAPSHOT_CHUNK_BYTES = 1 * MIB;
-/** Pieces of a snapshot sent to a follower and not yet acknowledged. */
+/** Unacknowledged snapshot chunks per follower. */
 export const SNAPSHOT_WINDOW_CHUNKS = 4;
-/** Numbers that tell the starts of a healing member apart. */
+/** The range of the nonces that distinguish restarts of a member during log repair. */
 export const HEALING_NONCES = 2 ** 31;
-/** Entries kept in front of a snapshot so that a slow follower needs no snapshot. */
+/** Entries retained before a snapshot, so that a slow follower can catch up without one. */
 export const TRAILING_ENTRIES_MAX = 10_000;
-/** Bytes of memory kept in front of a snapshot, whichever of the two bounds is reached first. */
+/** The memory limit for those entries. The first limit reached applies. */
 export const TRAILING_BYTES_MAX = 32 * MIB;
-/** Bytes of memory kept in front of a snapshot for a follower that is alive and has not come so far, or is being sent an older one. */
+/** The higher memory limit that applies while a live follower lags or is receiving an older snapshot. */
 export const LAGGARD_BYTES_MAX = 128 * MIB;
-/** For one that has been silent for longer nothing is kept. */
+/** No entries are retained for a follower that has been silent for longer. */
 export const LAGGARD_SILENT_MS_MAX = 30_000;
-/** Different snapshots that are kept readable at once because followers are being sent them. */
+/** The number of distinct snapshots that can be pinned for sending at the same time. */
 export const SENT_SNAPSHOTS_MAX = 4;
-/** Bookkeeping of one entry in a message or in a call, added to its payload where these are bounded. */
+/** The per-entry overhead counted toward message and batch size limits. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 /**
- * What an entry in memory costs beside its payload, added to it wherever memory is bounded: on Node 24 (x64) 260 to 340
- * bytes of V8's heap, and up to 600 outside it for one that came in a frame of its own.
+ * The per-entry overhead counted toward memory limits. Measured on Node 24 (x64): 260 to 340 bytes of V8 heap, plus up
+ * to 600 off-heap for an entry that arrived in its own frame.
  */
 export const ENTRY_MEMORY_BYTES = 1024;
 /** Largest frame that is sent or accepted between members. */
 export const FRAME_BYTES_MAX = ENTRY_BYTES_MAX + MESSAGE_BYTES_MAX + 64 * KIB;
-/** Bytes waiting in a connection; beyond it messages to that member are dropped, which Raft repairs. */
+/** The send buffer limit per connection. Further messages are dropped, and Raft retransmits them. */
 export const PEER_BUFFER_BYTES_MAX = 32 * MIB;
-/** Storage appends of the leader under way; beyond it proposals gather for the next one. */
+/** The leader's concurrent storage writes. Further proposals are batched into the next write. */
 export const PROPOSAL_ROUNDS_MAX = 8;
-/** Reads waiting for their round of heartbeats. */
+/** Reads waiting for their heartbeat round. */
 export const PENDING_READS_MAX = 10_000;
-/** Reads that wait at all: for their turn, for their round, or for their index to be applied. */
+/** All pending reads: queued, waiting for their round, or waiting for their index to be applied. */
 export const GATHERED_READS_MAX = 2 * PENDING_READS_MAX;
-/** Messages that wait for this member's disk; beyond it they are dropped, which Raft repairs. */
+/** Messages waiting for a local write. Further messages are dropped, and Raft retransmits them. */
 export const WITHHELD_MESSAGES_MAX = 4096;
-/** Greatest term that is believed. */
+/** The highest term that is accepted. */
 export const TERM_MAX = 2 ** 52;
-/** By how much a message's term may be ahead of ours; elections ten times a second take three thousand years for it. */
+/** How far a message's term may be ahead of ours. At ten elections per second this takes 3,000 years. */
 export const TERM_JUMP_MAX = 2 ** 40;
 /** Members of a cluster, learners included. */
 export const MEMBERS_MAX = 31;
@@ -61,61 +61,66 @@ export const MEMBERS_MAX = 31;
 export const NAME_UNITS_MAX = 255;
 /** UTF-16 units of an address in a member's contact. */
 export const ADDRESS_UNITS_MAX = 512;
-/** Committed entries handed to the state machine in one turn; the rest waits for the next. */
+/** Committed entries applied per event-loop tick. */
 export const APPLY_ENTRIES_MAX = 1024;
-/** Bytes of entries handed to the state machine in one call, unless one entry has more. */
+/** Entry bytes per call to the state machine. A single larger entry is still applied. */
 export const APPLY_BYTES_MAX = 256 * KIB;
-/** A turn in which the state machine has worked for so long takes no more. */
+/** The time spent applying entries before yielding to the event loop. */
 export const APPLY_TURN_MS = 8;
-/** Connections that have not said who they are yet; more are closed at once. */
+/** Connections that have not completed the handshake. Further ones are closed immediately. */
 export const UNIDENTIFIED_CONNECTIONS_MAX = 64;
-/** Wait before the first and the last attempts to connect again. */
+/** The initial and maximum reconnect backoff. */
 export const RECONNECT_MS_MIN = 20;
 export const RECONNECT_MS_MAX = 1000;
-/** A connection that has not introduced itself by then is closed. */
+/** A connection is closed if no handshake arrives within this time. */
 export const HANDSHAKE_TIMEOUT_MS = 5000;
-/** Longest frame that is taken from a connection that has not introduced itself. */
+/** The frame size limit before the handshake. */
 export const HANDSHAKE_BYTES_MAX = 4 * KIB;
-/** A connection that has lasted so long is dialled again without a pause when it breaks. */
+/** A connection that lasted this long is redialed without backoff. */
 export const CONNECTION_STABLE_MS = 200;
-/** A member that refuses its leader's entries says why for so long before it ends. */
+/** How long a member keeps objecting to a conflicting leader before it exits. */
 export const CONFLICT_TOLD_MS = 1000;
-/** When nothing was written for so long, how far the cluster has committed is written down by itself. */
+/** After this long without a write, the commit index is persisted on its own. */
 export const COMMIT_NOTE_MS = 500;
-/** In so much time the greatest lateness that a member remembers halves. */
+/** The half-life of the peak delay (adaptive-timeout.ts). */
 export const LATENESS_HALF_LIFE_MS = 10_000;
-/** A connection is dialled anew when nothing was heard for so many of the longest election timeouts … */
+/** A connection is redialed after this many maximum election timeouts without a response. */
 export const SILENT_ELECTIONS_MAX = 5;
-/** … and more than so many frames were sent meanwhile. */
+/** Redialing also requires more than this many frames sent in that time. */
 export const UNANSWERED_FRAMES_MIN = 8;
-/** Callers that are not among the members, each with a connection back to it; more are refused. */
+/** Concurrent connections from non-members. Further ones are rejected. */
 export const NON_MEMBER_CONNECTIONS_MAX = 8;
-/** Members of other groups that are remembered as complained of, so that it is done once. */
+/** Members of other groups that are remembered, so that each is logged only once. */
 export const FOREIGN_MEMBERS_MAX = 64;
-/** A founder that needs nobody's vote leaves the others so long to call, in case it was one of many and has lost its data. */
+/**
+ * How long a sole initial member waits before bootstrapping. If it is really a wiped member of a larger group, its
+ * peers connect in that time.
+ */
 export const FOUNDING_MS = 1200;
-/** The connection to one that is not among the members is closed when nothing was sent for so long. */
+/** The idle timeout of a connection to a non-member. */
 export const NON_MEMBER_IDLE_MS = 5000;
-/** After a pause of the process no more than this many ticks are caught up, so that the messages that waited in the
- * sockets are read before anybody concludes that the leader is silent. */
+/**
+ * The most ticks that are replayed after a process pause, so that buffered messages are read before an election timeout
+ * fires.
+ */
 export const CATCH_UP_TICKS_MAX = 5;
 
-/** What an operator may set. All times in milliseconds. */
+/** Raft's tunable parameters. */
 export interface RaftTuning {
-  /** All times here are counted in ticks of so many milliseconds. */
+  /** All durations are rounded to ticks of this length. */
   readonly tickMs: number;
-  /** From one heartbeat of a leader to the next. */
+  /** The heartbeat interval. */
   readonly heartbeatMs: number;
-  /** Election timeouts are drawn uniformly from [electionMinMs, electionMaxMs], anew for each election. */
+  /** Each election timeout is chosen uniformly from [electionMinMs, electionMaxMs]. */
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
-  /** Where members that live are late, others wait for them longer, but never longer than this (failure-detection.ts). */
+  /** The upper bound on the adaptive election timeout (adaptive-timeout.ts). */
   readonly electionCeilingMs: number;
-  /** How long a founder that has no peers waits before it founds a group alone. */
+  /** How long a sole initial member waits before bootstrapping. */
   readonly foundingMs: number;
-  /** A leader whose own disk has not answered for so long steps down. */
+  /** A leader steps down if a local write takes longer than this. */
   readonly storageStallMs: number;
-  /** A piece of a snapshot that was not acknowledged is sent again. */
+  /** The retransmission timeout for snapshot chunks. */
   readonly snapshotRetryMs: number;
   readonly messageBytesMax: number;
   readonly inflightMessagesMax: number;
@@ -150,15 +155,15 @@ export const DEFAULT_TUNING: RaftTuning = {
   laggardSilentMs: LAGGARD_SILENT_MS_MAX,
 };
 
-/** The same in the core's unit. */
+/** `RaftTuning` converted to ticks. */
 export interface CoreTuning {
   readonly heartbeatTicks: number;
   readonly electionMinTicks: number;
   readonly electionMaxTicks: number;
   readonly electionCeilingTicks: number;
-  /** In which the greatest lateness that is remembered halves. */
+  /** The half-life of the peak delay. */
   readonly calmTicks: number;
-  /** Without a write; then the commit index is written down by itself. */
+  /** After this many ticks without a write, the commit index is persisted on its own. */
   readonly commitNoteTicks: number;
   readonly storageStallTicks: number;
   readonly snapshotRetryTicks: number;
@@ -173,12 +178,12 @@ export interface CoreTuning {
 
 export function coreTuning(tuning: RaftTuning): CoreTuning {
   const ticks = (ms: number): number => Math.max(1, Math.round(ms / tuning.tickMs));
-  assert(tuning.tickMs > 0, "a tick must last", { tickMs: tuning.tickMs });
+  assert(tuning.tickMs > 0, "tickMs must be positive", { tickMs: tuning.tickMs });
   assert(tuning.heartbeatMs * 2 <= tuning.electionMinMs, "two heartbeats must fit in an election timeout", {
     heartbeatMs: tuning.heartbeatMs,
     electionMinMs: tuning.electionMinMs,
   });
-  assert(tuning.electionMinMs < tuning.electionMaxMs, "election timeouts need a range to be drawn from");
+  assert(tuning.electionMinMs < tuning.electionMaxMs, "electionMinMs must be less than electionMaxMs");
   return {
     heartbeatTicks: ticks(tuning.heartbeatMs),
     electionMinTicks: ticks(tuning.electionMinMs),

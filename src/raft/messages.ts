@@ -1,5 +1,5 @@
-// What members say to each other. `term` is always the sender's current term when it spoke; `from` and `to` are not
-// on the wire, the connection's handshake has them.
+// The messages between Raft members. `term` is the sender's current term. `from` and `to` are not encoded: they come
+// from the connection's handshake.
 import type { LogIndex, MemberId, Term } from "../kernel/ids.ts";
 import type { Entry, SnapshotMeta } from "./types.ts";
 
@@ -9,7 +9,7 @@ interface Envelope {
   readonly term: Term;
 }
 
-/** "Would you vote for me in `forTerm`?" Binds nobody (dissertation, section 9.6). */
+/** Asks whether the receiver would grant a vote in `forTerm`. Not binding (dissertation, section 9.6). */
 export interface PreVote extends Envelope {
   readonly kind: "pre-vote";
   readonly forTerm: Term;
@@ -21,11 +21,11 @@ export interface PreVoteReply extends Envelope {
   readonly kind: "pre-vote-reply";
   readonly forTerm: Term;
   readonly granted: boolean;
-  /** The speaker does not remember what it may have promised before; see `electionResult`. */
+  /** The sender may have forgotten earlier votes. See `electionResult`. */
   readonly amnesia: boolean;
 }
 
-/** RequestVote. `transfer`: the old leader asked for this election, so a live leader is no reason to refuse. */
+/** RequestVote. `transfer` marks a leadership transfer, which overrides leader stickiness. */
 export interface Vote extends Envelope {
   readonly kind: "vote";
   readonly lastIndex: LogIndex;
@@ -48,13 +48,13 @@ export interface Append extends Envelope {
   readonly entries: readonly Entry[];
 }
 
-/** Everything up to `match` is durable here and equal to the leader's log. */
+/** The sender's log is durable and matches the leader's up to `match`. */
 export interface AppendAccepted extends Envelope {
   readonly kind: "append-accepted";
   readonly match: LogIndex;
 }
 
-/** The entry at `prevIndex` is missing or differs; the leader should look for agreement at the hint or below. */
+/** The entry at `prevIndex` is missing or has another term. The leader should retry at or below the hint. */
 export interface AppendRejected extends Envelope {
   readonly kind: "append-rejected";
   readonly prevIndex: LogIndex;
@@ -62,7 +62,7 @@ export interface AppendRejected extends Envelope {
   readonly hintTerm: Term;
 }
 
-/** `commit` never exceeds what the follower has acknowledged. `round` numbers the leader's reads. */
+/** `commit` never exceeds what the follower has acknowledged. `round` is the sequence number for ReadIndex. */
 export interface Heartbeat extends Envelope {
   readonly kind: "heartbeat";
   readonly commit: LogIndex;
@@ -74,45 +74,48 @@ export interface HeartbeatReply extends Envelope {
   readonly round: number;
 }
 
-/** A piece of InstallSnapshot. */
+/** One chunk of InstallSnapshot. */
 export interface SnapshotChunk extends Envelope {
   readonly kind: "snapshot-chunk";
   readonly meta: SnapshotMeta;
-  /** Of the whole: where it is equal, another member's snapshot may be gone on with. 1 to NAME_UNITS_MAX units. */
+  /**
+   * Identifies the whole snapshot, so that a new leader with the same one can resume the transfer. 1 to NAME_UNITS_MAX
+   * units.
+   */
   readonly digest: string;
   readonly offset: number;
   readonly bytes: Uint8Array;
   readonly done: boolean;
 }
 
-/** The receiver has the snapshot at `index` up to `offset` bytes and wants what follows. */
+/** The sender has stored the snapshot at `index` up to `offset` and requests the rest. */
 export interface SnapshotProgress extends Envelope {
   readonly kind: "snapshot-progress";
   readonly index: LogIndex;
   readonly offset: number;
 }
 
-/** The leader's order to stand for election at once (dissertation, section 3.10). */
+/** Tells the receiver to campaign immediately (dissertation, section 3.10). */
 export interface TimeoutNow extends Envelope {
   readonly kind: "timeout-now";
 }
 
 /**
- * "I lost data: forget what I have acknowledged, and tell me what I need." `amnesia`: the terms and votes may be lost
- * too, so that only a leader that is certainly still the newest may answer.
+ * Starts log repair: the sender has lost data, so the leader must reset its match index and name a target. With
+ * `amnesia`, terms and votes may be lost too, so the leader must first confirm its leadership.
  */
 export interface HealRequest extends Envelope {
   readonly kind: "heal-request";
   readonly amnesia: boolean;
-  /** The round of the heartbeat that this answers; 0 for none. */
+  /** The round of the heartbeat that this responds to, or 0. */
   readonly round: number;
-  /** Of the speaker's process; the answer names it. */
+  /** Identifies the sender's process. The response repeats it. */
   readonly nonce: number;
 }
 
 /**
- * A log that is durable up to `index` in this term makes up for whatever the receiver has lost. With LOSS_NOTICE_NONCE it
- * answers no request and means "you had acknowledged up to `index`" (rollback.ts).
+ * The repair is complete once the receiver's log is durable up to `index` in this term. With LOSS_NOTICE_NONCE the
+ * message is unsolicited, and `index` is what the receiver had acknowledged (disk-rollback.ts).
  */
 export interface HealTarget extends Envelope {
   readonly kind: "heal-target";
@@ -120,7 +123,7 @@ export interface HealTarget extends Envelope {
   readonly nonce: number;
 }
 
-/** "This entry was committed, and your log lacks it." Sent only to those who know of objections (formats.ts). */
+/** Reports a committed entry that the receiver's log lacks. Sent only to versions that support it (formats.ts). */
 export interface Objection extends Envelope {
   readonly kind: "objection";
   readonly index: LogIndex;

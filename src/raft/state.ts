@@ -1,4 +1,4 @@
-// The state of one member: one plain object that only the core writes to. Inputs and outputs are in io.ts.
+// The state of one Raft member: a plain object that only the core modifies. Inputs and outputs are in io.ts.
 import { assert } from "../kernel/assert.ts";
 import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term } from "../kernel/ids.ts";
 import type { Random } from "../kernel/ports.ts";
@@ -13,14 +13,14 @@ import type { Entry, HardState, Membership, SnapshotMeta } from "./types.ts";
 
 export interface Follower {
   readonly kind: "follower";
-  /** The leader of this term, once it was heard. */
+  /** The leader of this term, if known. */
   leader: MemberId | null;
 }
 
 export interface PreCandidate {
   readonly kind: "precandidate";
   readonly votes: Map<MemberId, boolean>;
-  /** Of those that voted, the ones that do not remember what they have promised (healing.ts). */
+  /** The voters that may have forgotten earlier votes (log-repair.ts). */
   readonly amnesiacs: Set<MemberId>;
 }
 
@@ -28,31 +28,31 @@ export interface Candidate {
   readonly kind: "candidate";
   readonly votes: Map<MemberId, boolean>;
   readonly amnesiacs: Set<MemberId>;
-  /** The old leader asked for this election. */
+  /** True if this election is part of a leadership transfer. */
   readonly transfer: boolean;
-  /** Our own vote counts once the write with this number is durable; null before it was issued. */
+  /** The write that must be durable before the candidate's own vote counts. Null until it is issued. */
   ownVoteAfter: number | null;
 }
 
 export interface Leader {
   readonly kind: "leader";
   readonly progress: Map<MemberId, Progress>;
-  /** The index of this term's no-op. Until it is committed there are no reads and nothing is known to be committed. */
+  /** The index of this term's no-op. Reads wait until it commits. */
   readonly termStart: LogIndex;
   heartbeatElapsed: number;
   /** Bytes of entries after the commit index. */
   uncommittedBytes: number;
-  /** The latest round of heartbeats; rounds number the reads, and no number is used twice in a term. */
+  /** The latest heartbeat round. Round numbers are unique within a term. */
   round: number;
   roundWanted: boolean;
-  /** Reads that wait until a quorum has answered their round. */
+  /** Reads waiting for a quorum to acknowledge their round. */
   reads: { readonly id: number; readonly index: LogIndex; readonly round: number }[];
   /** Reads that came before this term's no-op was committed. */
   earlyReads: number[];
   transfer: { readonly to: MemberId; elapsed: number } | null;
-  /** It is not in the committed configuration and has begun to hand over. */
+  /** The leader has been removed and has started a leadership transfer. */
   retiring: boolean;
-  /** Members that asked for their healing, and the round that has to be answered before they are. */
+  /** Pending repair requests, and the round that must be confirmed for each. */
   readonly heals: Map<MemberId, { readonly round: number; readonly nonce: number }>;
 }
 
@@ -61,39 +61,39 @@ export type Role = Follower | PreCandidate | Candidate | Leader;
 /** A write handed to storage and not yet durable. */
 export interface PendingWrite {
   readonly number: number;
-  /** Our log is durable up to here once the write is; lowered when a later truncation takes entries away. */
+  /** The log is durable up to here once this write is. A later truncation lowers it. */
   lastIndex: LogIndex;
   readonly issuedAt: number;
 }
 
-/** A message that promises something which is not durable yet. */
+/** A message that must wait for a write to become durable. */
 export interface WithheldMessage {
   readonly afterWrite: number;
   readonly message: Message;
 }
 
-/** What a healing member knows of its way back. */
+/** The progress of a log repair (log-repair.ts). */
 export interface Healing {
   readonly kind: "damage" | "amnesia";
-  /** Of this start of the process: an answer to an earlier one heals nothing. */
+  /** Identifies this process, so that a response to an earlier one is ignored. */
   readonly nonce: number;
-  /** The leader of this term was asked, at least once. */
+  /** A request has been sent to this term's leader. */
   asked: boolean;
-  /** What the leader of this term answered. */
+  /** The index that this term's leader set as the target. */
   target: LogIndex | null;
-  /** The log agrees with the leader's up to the target. */
+  /** The log matches the leader's up to the target. */
   reached: boolean;
-  /** It does durably once this write is durable; null before that write was issued. */
+  /** The write that makes the log durable up to the target. Null until it is issued. */
   wholeAfter: number | null;
-  /** The very first write of entries holds all that is needed: it is there as a whole or not at all, and needs no mark. */
+  /** The very first write reaches the target. That write is atomic, so no repair flag is needed. */
   atOnce: boolean;
-  /** The hard state says that this member is healing although its log is empty. */
+  /** The repair flag must be persisted even though the log is empty. */
   marked: boolean;
 }
 
-/** How late others were that are alive (failure-detection.ts). */
+/** The largest recent delay of a live member (adaptive-timeout.ts). */
 export interface Lateness {
-  /** Ticks beyond the usual; 0 while there is nothing to remember. */
+  /** The delay in ticks, or 0. */
   late: number;
   /** The tick at which it was measured. */
   at: number;
@@ -108,67 +108,67 @@ export interface RaftState {
   term: Term;
   votedFor: MemberId | null;
   role: Role;
-  /** The membership in force: the last of `configurations`. */
+  /** The current membership: the last of `configurations`. */
   membership: Membership;
-  /** Those of the retained log in its order, and before them the one in force at its base. Never empty. */
+  /** The configuration at the log's base, followed by those in the retained log. Never empty. */
   configurations: readonly Configuration[];
-  /** Where this process was told that members are; the log may know it of some only. */
+  /** The addresses from this process's options, as a fallback for those missing from the log. */
   readonly contacts: Membership["contacts"];
-  /** The group that this member is known to have belonged to when it started, whatever it has lost since. */
+  /** The group id read from the group file at startup. */
   readonly knownGroup: GroupId | null;
-  /** One that belongs to a group and is connected to this member; null if there is none (group-id.ts). */
+  /** A connected member of an existing group, or null (group-id.ts). */
   foundedElsewhere: MemberId | null;
-  /** It was said that this member founds nothing. */
+  /** The warning that bootstrap is blocked has been logged. */
   barredSaid: boolean;
-  /** Null for a member that has lost nothing, or nothing any more. */
+  /** The log repair in progress, or null. */
   healing: Healing | null;
   log: EntryLog;
   commit: LogIndex;
-  /** Up to here the cluster had committed before this start, as the disk says (promises.ts). */
+  /** The commit index read from disk at startup (commit-guard.ts). */
   readonly committedBefore: LogIndex;
-  /** The highest index that this process has acknowledged to the leader of that term (rollback.ts). */
+  /** The highest index that this process has acknowledged to the leader of that term (disk-rollback.ts). */
   acknowledged: { readonly index: LogIndex; readonly term: Term };
-  /** An entry that was committed and is not here, as another member has said. */
+  /** A committed entry that this log lacks, according to an objection. */
   lacking: { readonly index: LogIndex; readonly term: Term } | null;
-  /** Where the log ended before it was damaged, while this member heals from that; null if it is not known. */
+  /** During repair: the log's last entry before it was corrupted, or null if unknown. */
   lostEnd: LostEnd | null;
-  /** Where damage was found at this start, in words; null if there was none. */
+  /** A description of the corruption found at startup, or null. */
   readonly damage: string | null;
-  /** The newest snapshot that is durable here. */
+  /** The newest durable snapshot. */
   snapshot: SnapshotMeta | null;
   /**
-   * The snapshot being received: the offset that is wanted next, and whether all of it has come. A leader that has the
-   * same one goes on with it.
+   * The snapshot being received, the next expected offset, and whether all chunks have arrived. A new leader with the
+   * same snapshot resumes the transfer.
    */
   receiving: {
     readonly meta: SnapshotMeta;
     readonly digest: string;
-    /** Who sent of it last. */
+    /** The sender of the last chunk. */
     from: MemberId;
     offset: number;
     complete: boolean;
   } | null;
-  /** Ticks since the election timer was last reset, and the timeout drawn for this election. */
+  /** Ticks since the election timer was reset, and the current randomized timeout. */
   elapsed: number;
   timeout: number;
-  /** How late others were that are alive, and so many ticks beyond the timeout are waited for their sake (failure-detection.ts). */
+  /** The peak delay, and the ticks that it adds to the election timeout (adaptive-timeout.ts). */
   readonly lateness: Lateness;
   patience: number;
-  /** The last leader that was not waited for any longer, and when it was last heard. */
+  /** The last leader that this member stopped following, and the tick of its last message. */
   givenUp: { readonly leader: MemberId; readonly heardAt: number } | null;
-  /** The tick at which the leader of this term was last heard. */
+  /** The tick of the last message from this term's leader. */
   leaderHeardAt: number;
-  /** The term whose leader was reported dead; a second report changes nothing. */
+  /** The term whose leader was reported dead. Further reports in that term are ignored. */
   goneTerm: Term | null;
   durability: {
     /** Our log is durable up to here. */
     durableIndex: LogIndex;
     /** The first index that no write contains yet. */
     unwrittenFrom: LogIndex;
-    /** What the last write said; the next one is needed when it differs. */
+    /** The hard state in the last write. */
     written: HardState;
     lastWrite: number;
-    /** The tick of the last write, and the commit index that it noted. */
+    /** The tick of the last write, and the commit index that it contained. */
     issuedAt: number;
     notedCommit: LogIndex;
     pending: PendingWrite[];
@@ -184,32 +184,32 @@ export interface LostEnd {
   readonly term: Term;
 }
 
-/** What a member finds on its disk; all empty for a new one. */
+/** The state read from disk. Empty for a new member. */
 export interface Recovered {
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta | undefined;
-  /** The entries on disk, in order; those that the snapshot covers may be among them. */
+  /** The entries on disk, in order. May include entries that the snapshot covers. */
   readonly entries: readonly Entry[];
   /** The greatest commit index that was written (`AppendBatch.commit`). */
   readonly commit?: LogIndex | undefined;
-  /** Of a log that was cut because it was damaged: its last entry before that. Undefined if it is not known. */
+  /** The last entry of a corrupt log before it was truncated, if known. */
   readonly lostEnd?: LostEnd | undefined;
-  /** Where damage was found at this start, in words. */
+  /** A description of the corruption found at startup. */
   readonly damage?: string | undefined;
-  /** What was given to `RaftStorage.rememberGroup` last; undefined if nothing was, or it cannot be read. */
+  /** The last id passed to `RaftStorage.saveGroupId`, or undefined if it is missing or unreadable. */
   readonly groupId?: GroupId | undefined;
 }
 
 export interface CoreOptions {
   readonly self: MemberId;
-  /** In force until the log or a snapshot says otherwise; without voters for a member that joins. */
+  /** Applies until the log or a snapshot provides a membership. Has no voters for a joining member. */
   readonly membership: Membership;
   readonly recovered: Recovered;
   readonly tuning: CoreTuning;
   readonly random: Random;
 }
 
-/** A follower as it comes out of a crash: it knows nothing of leaders, and commits only what the snapshot covers. */
+/** Creates a follower from the recovered state. Its commit index starts at the snapshot. */
 export function createState(options: CoreOptions): RaftState {
   const { recovered, tuning, random } = options;
   const snapshot = recovered.snapshot ?? null;
@@ -221,7 +221,7 @@ export function createState(options: CoreOptions): RaftState {
   const configurations = [base, ...configurationsIn(log.entries)];
   const membership = configurations.at(-1)?.membership ?? base.membership;
   const end = lastIndex(log);
-  // A crash can leave entries of a term whose hard state was lost: no vote of that term has left this member.
+  // A crash can persist entries without their term's hard state. No vote from that term can have been sent.
   const newer = lastTerm(log) > recovered.hardState.term;
   const { healing } = recovered.hardState;
   const hardState: HardState = newer ? { term: lastTerm(log), votedFor: null, healing } : recovered.hardState;
@@ -270,7 +270,7 @@ export function createState(options: CoreOptions): RaftState {
   };
 }
 
-/** Without log and snapshot it cannot be told a first start from a wiped disk. */
+/** With no log and no snapshot, a first start is indistinguishable from a wiped disk. */
 function healingAtStart(damaged: boolean, end: LogIndex, random: Random): Healing | null {
   if (!damaged && end > 0) return null;
   return startHealing(damaged ? "damage" : "amnesia", below(random, HEALING_NONCES));
@@ -289,7 +289,7 @@ export function startHealing(kind: Healing["kind"], nonce: number): Healing {
   };
 }
 
-/** True if the entries on disk go on where the snapshot ends; if not, they are older than it and are of no use. */
+/** True if the entries on disk continue the snapshot. Otherwise they are obsolete. */
 export function continuesSnapshot(snapshot: SnapshotMeta, entries: readonly Entry[]): boolean {
   const covered = entries.find((entry) => entry.index === snapshot.index);
   if (covered !== undefined) return covered.term === snapshot.term;
@@ -302,7 +302,7 @@ export function knownLeader(state: RaftState): MemberId | null {
   return state.role.kind === "follower" ? state.role.leader : null;
 }
 
-/** What the disk said of the commit index, as far as the log goes. */
+/** Clamps the persisted commit index to the log's range. */
 function committedIn(said: LogIndex | undefined, base: LogIndex, end: LogIndex): LogIndex {
   return asIndex(Math.max(base, Math.min(said ?? 0, end)));
 }

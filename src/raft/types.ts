@@ -1,7 +1,7 @@
-// The nouns of consensus that storage, core, codec and driver share. Payloads are opaque here.
+// The Raft types shared by storage, the core, the codec and the driver. Payloads are opaque.
 import type { GroupId, LogIndex, MemberId, Term } from "../kernel/ids.ts";
 
-/** One position of the replicated log. An empty payload is the no-op with which a leader starts its term. */
+/** A log entry. An empty payload is the no-op that starts a leader's term. */
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -12,74 +12,74 @@ export interface Entry {
 export interface HardState {
   readonly term: Term;
   readonly votedFor: MemberId | null;
-  /** Data was lost here: until a leader has made up for it this member grants no vote (healing.ts). */
+  /** The log repair flag: data was lost, and voting is restricted until a leader restores it (log-repair.ts). */
   readonly healing: boolean;
 }
 
-/** Where a member is found. Raft dials the first address; the second is for clients and opaque here. */
+/** A member's addresses. `apiAddress` is for clients and opaque to Raft. */
 export interface Contact {
   readonly raftAddress: string;
   readonly apiAddress: string;
 }
 
 /**
- * Who decides. While `outgoing` is not empty the configuration is joint (section 6): a decision needs a majority of
- * `voters` and a majority of `outgoing`. Learners receive the log and decide nothing.
+ * A Raft configuration. It is joint while `outgoing` is not empty (section 6): a quorum then needs majorities of both
+ * `voters` and `outgoing`. Learners receive the log but do not vote.
  */
 export interface Membership {
   readonly voters: readonly MemberId[];
   readonly outgoing: readonly MemberId[];
   readonly learners: readonly MemberId[];
-  /** By member id. A member without one is found as the configuration of this process says. */
+  /** By member id. A missing contact falls back to this process's options. */
   readonly contacts: Readonly<Record<string, Contact>>;
-  /** Of the group that these are the members of (group-id.ts). Absent before it is founded, and in logs of old. */
+  /** The group id (group-id.ts). Absent before bootstrap and in older logs. */
   readonly groupId?: GroupId;
 }
 
-/** One step that an operator asks for. Voters come and go by way of a joint configuration, learners at once. */
+/** A change requested by an operator. Voter changes use joint consensus, and learner changes take one entry. */
 export type MembershipChange =
   | { readonly kind: "add-learner"; readonly id: MemberId; readonly contact: Contact }
   | { readonly kind: "promote"; readonly id: MemberId }
   | { readonly kind: "remove"; readonly id: MemberId };
 
-/** Why a change of membership was not made, or (the last two) is not known to have been made. */
+/** Why a membership change failed. After "stopped" and "lost-leadership" its outcome is unknown. */
 export type MembershipRefusal =
   | "not-leader"
   /**
-   * Another change is under way, leadership is being handed over, the leader's term has not begun to commit, or a voter
-   * that would stay is still making up for lost data.
+   * Another change or a leadership transfer is in progress, the leader has not committed in its term yet, or a
+   * remaining voter is repairing its log.
    */
   | "busy"
   | "unknown-member"
   | "already-member"
-  /** A learner must hold nearly all of the log, and have been heard lately, before it may vote. */
+  /** A learner must have nearly the whole log and have responded recently to be promoted. */
   | "not-caught-up"
   | "last-voter"
   | "too-many"
   | "stopped"
   | "lost-leadership";
 
-/** The last entry that a snapshot covers, and the membership in force there (section 7). */
+/** The last entry that a snapshot covers, and the membership at that index (section 7). */
 export interface SnapshotMeta {
   readonly index: LogIndex;
   readonly term: Term;
   readonly membership: Membership;
 }
 
-/** The first byte of an entry that changes the membership: the one byte that msgpack never uses. */
+/** The first byte of a membership entry. It is the only byte that msgpack never uses. */
 export const MEMBERSHIP_ENTRY_TAG = 0xc1;
 
-/** True for the entry that a leader writes at the start of its term; it carries nothing for the state machine. */
+/** True for the empty entry that starts a leader's term. */
 export function isNoOp(entry: Pick<Entry, "payload">): boolean {
   return entry.payload.length === 0;
 }
 
-/** True for the entry of a change of membership (membership-entry.ts). */
+/** True for a membership entry (membership-entry.ts). */
 export function isMembershipEntry(entry: Pick<Entry, "payload">): boolean {
   return entry.payload[0] === MEMBERSHIP_ENTRY_TAG;
 }
 
-/** True for what Raft writes for itself: the state machine passes over it, but counts its index as applied. */
+/** True for Raft's internal entries. The state machine skips them but counts them as applied. */
 export function isOwn(entry: Pick<Entry, "payload">): boolean {
   return isNoOp(entry) || isMembershipEntry(entry);
 }

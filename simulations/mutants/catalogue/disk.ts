@@ -1,4 +1,4 @@
-// Bugs of the disk.
+// Storage bugs.
 import { type Mutant, often } from "../mutant.ts";
 
 const WRITER = "src/log/segment-writer.ts";
@@ -6,7 +6,7 @@ const WRITER = "src/log/segment-writer.ts";
 export const DISK_MUTANTS: readonly Mutant[] = [
   {
     id: "3b",
-    why: "Appends count as durable without a sync.",
+    why: "Appends count as durable without an fsync.",
     edits: [
       {
         file: WRITER,
@@ -20,7 +20,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "17a",
-    why: "Zeros after the last batch, which every crash can leave, are taken for damage.",
+    why: "Zeros after the last batch, which any crash can leave, are treated as corruption.",
     edits: [
       {
         file: "src/log/tail.ts",
@@ -34,7 +34,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "17b",
-    why: "A torn tail is taken for damage, so that the member does not come up again.",
+    why: "A torn tail is treated as corruption, so the member cannot restart.",
     edits: [
       {
         file: "src/log/tail.ts",
@@ -49,7 +49,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "17c",
-    why: "The checksums of records are not compared, so that a torn batch is read as if it were whole.",
+    why: "Record checksums are not verified, so a torn batch is read as valid.",
     edits: [
       {
         file: "src/log/segment-scan.ts",
@@ -64,7 +64,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "18a",
-    why: "A sync that failed is tried again, and the second one succeeds without writing anything.",
+    why: "A failed fsync is retried, and the retry succeeds without writing anything.",
     edits: [
       {
         file: WRITER,
@@ -79,7 +79,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "19a",
-    why: "A leader counts itself before its own write is done; if that fails, a minority holds what was committed.",
+    why: "A leader counts itself before its own write is durable. If the write fails, only a minority has the committed entry.",
     edits: [
       {
         file: "src/raft/replication/leading.ts",
@@ -93,7 +93,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "19b",
-    why: "A write that fails after its entries were sent is passed over, and the member goes on.",
+    why: "A write that fails after its entries were sent is ignored, and the member keeps running.",
     edits: [
       {
         file: "src/raft/node/write-queue.ts",
@@ -107,7 +107,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "21a",
-    why: "A write that found the disk full is taken for done.",
+    why: "A write that failed on a full disk counts as successful.",
     edits: [
       {
         file: WRITER,

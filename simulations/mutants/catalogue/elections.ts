@@ -1,4 +1,4 @@
-// Bugs of elections.
+// Election bugs.
 import { hasFixedMembers } from "../../raft-world/options.ts";
 import { type Mutant, often } from "../mutant.ts";
 
@@ -21,13 +21,13 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "2b",
-    why: "The vote is on disk and is forgotten at the next start.",
+    why: "The vote is persisted but not restored at startup.",
     edits: [
       { file: "src/raft/state.ts", old: "votedFor: hardState.votedFor,", new: "votedFor: null," },
       {
         file: "src/log/log.ts",
-        old: 'assert(next.votedFor === votedFor, "a vote',
-        new: 'assert(true, "a vote',
+        old: 'assert(next.votedFor === votedFor, "the vote',
+        new: 'assert(true, "the vote',
       },
     ],
     world: "raft",
@@ -38,7 +38,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "3a",
-    why: "Votes and acknowledgements leave before what they promise is on disk.",
+    why: "Votes and acknowledgments are sent before they are durable.",
     edits: [
       {
         file: "src/raft/replication/durability.ts",
@@ -52,7 +52,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "13a",
-    why: "Asking for pre-votes takes back the vote of the current term.",
+    why: "Starting a pre-vote clears the vote of the current term.",
     edits: [
       {
         file: "src/raft/election/election.ts",
@@ -61,8 +61,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/log/log.ts",
-        old: 'assert(next.votedFor === votedFor, "a vote',
-        new: 'assert(true, "a vote',
+        old: 'assert(next.votedFor === votedFor, "the vote',
+        new: 'assert(true, "the vote',
       },
     ],
     world: "raft",
@@ -73,7 +73,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "13b",
-    why: "Pre-votes that were granted count as votes.",
+    why: "Granted pre-votes count as votes.",
     edits: [
       {
         file: "src/raft/election/election.ts",
@@ -87,7 +87,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "13c",
-    why: "Pre-votes of a member in a lower term get no answer, though its log may be the only good one.",
+    why: "Pre-votes from a lower term get no response, although that member may have the only up-to-date log.",
     edits: [
       {
         file: "src/raft/core.ts",
@@ -105,7 +105,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "14a",
-    why: "A member in a higher term does not answer the leader, which refuses its pre-votes: it never comes back.",
+    why: "A member with a higher term does not respond to the leader, which rejects its pre-votes, so it never rejoins.",
     edits: [
       {
         file: "src/raft/core.ts",
@@ -121,7 +121,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "14b",
-    why: "Without check-quorum a leader that nobody answers leads on, with the clients that it has.",
+    why: "Without check-quorum, a partitioned leader stays in office and keeps its clients.",
     edits: [
       {
         file: "src/raft/replication/leading.ts",
@@ -137,7 +137,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "15a",
-    why: "The election timeout is the same for all and for ever, so that votes split again and again.",
+    why: "The election timeout is a constant, so votes split repeatedly.",
     edits: [
       {
         file: "src/raft/election/timeouts.ts",
@@ -152,7 +152,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "16a",
-    why: "A candidate that repeats its request is refused by the member that voted for it.",
+    why: "A member rejects a repeated request from the candidate that it voted for.",
     edits: [
       {
         file: "src/raft/election/election.ts",
@@ -167,7 +167,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "20a",
-    why: "A leader whose disk hangs leads on, and nothing is taken any more.",
+    why: "A leader with a stalled disk does not step down, so writes stop.",
     edits: [
       {
         file: "src/raft/replication/leading.ts",

@@ -8,7 +8,7 @@ const changesOften: Likely = ({ faultEveryMs }) => often(faultEveryMs["member-re
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   {
     id: "4a",
-    why: "While two configurations are in force, the majority of the new one decides alone.",
+    why: "In a joint configuration, a majority of the new voters is enough to commit.",
     edits: [
       {
         file: "src/raft/membership/membership.ts",
@@ -23,7 +23,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "4b",
-    why: "A leader changes the membership before its term has begun to commit, and before the last change is committed.",
+    why: "A leader changes the membership before its no-op and the previous change are committed.",
     edits: [
       {
         file: "src/raft/membership/pending-membership-change.ts",
@@ -52,7 +52,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "12a",
-    why: "A member that installs a snapshot keeps the membership it had, and not the one in the snapshot.",
+    why: "A member that installs a snapshot ignores the snapshot's membership.",
     edits: [
       {
         file: "src/raft/replication/durability.ts",
@@ -67,7 +67,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "12b",
-    why: "A member that starts from a snapshot takes the membership it was configured with.",
+    why: "A member that starts from a snapshot uses its configured membership.",
     edits: [
       {
         file: "src/raft/state.ts",
@@ -82,7 +82,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "23a",
-    why: "A leader that was removed counts itself among those who hold an entry.",
+    why: "A removed leader counts itself toward the quorum.",
     edits: [
       {
         file: "src/raft/replication/leading.ts",
@@ -97,7 +97,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "23b",
-    why: "A member whose removal is not yet committed does not stand, so that nobody may be left who can win.",
+    why: "A member whose removal is uncommitted does not campaign, which can leave no electable member.",
     edits: [
       {
         file: "src/raft/election/election.ts",

@@ -1,7 +1,7 @@
-// Bugs of replication and commitment.
+// Replication and commit bugs.
 import { type Edit, type Mutant, often, showsStaleReads } from "../mutant.ts";
 
-/** The follower commits whatever a heartbeat says, provided that its log is long enough. */
+/** The follower trusts any heartbeat's commit index if its log is long enough. */
 const TRUSTS_HEARTBEATS: readonly Edit[] = [
   {
     file: "src/raft/replication/rollback.ts",
@@ -29,7 +29,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "5a",
-    why: "A new leader answers reads before it has committed an entry of its own term.",
+    why: "A new leader serves reads before it has committed an entry of its own term.",
     edits: [
       {
         file: "src/raft/replication/reads.ts",
@@ -44,7 +44,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "6a",
-    why: "Two reads share a round of heartbeats, so that an answer to the first counts for the second.",
+    why: "Round numbers are reused, so a response for one read confirms a later one.",
     edits: [
       {
         file: "src/raft/replication/reads.ts",
@@ -114,7 +114,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "10a",
-    why: "An append that was overtaken by later ones cuts off entries that were acknowledged since.",
+    why: "A reordered append truncates entries that were acknowledged since.",
     edits: [
       {
         file: "src/raft/replication/following.ts",
@@ -130,7 +130,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "11a",
-    why: "A snapshot takes the place of the whole log: at the next start what was appended after it is gone.",
+    why: "A snapshot replaces the whole log, so later entries are lost at the next start.",
     edits: [
       {
         file: "src/raft/state.ts",
@@ -167,7 +167,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "24a",
-    why: "Writes that were accepted in the turn of a transfer race with it: what was promised an index is refused.",
+    why: "Proposals accepted in the same tick as a transfer get an index and are then rejected.",
     edits: [
       {
         file: "src/raft/node/node.ts",
@@ -183,7 +183,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "26a",
-    why: "An append carries all that a follower lacks in one message, however large.",
+    why: "An append carries all missing entries in one message, however large.",
     edits: [
       {
         file: "src/raft/replication/entry-log.ts",
@@ -197,7 +197,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "26b",
-    why: "A leader without a majority takes writes without bound.",
+    why: "A leader without a quorum accepts writes without a limit.",
     edits: [
       { file: "src/raft/node/node.ts", old: "< this.tuning.uncommittedBytesMax;", new: ">= 0;" },
       {

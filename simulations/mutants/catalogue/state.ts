@@ -1,10 +1,10 @@
-// Bugs of what is made of the log.
+// State machine bugs.
 import type { Mutant } from "../mutant.ts";
 
 export const STATE_MUTANTS: readonly Mutant[] = [
   {
     id: "22a",
-    why: "A status update that an agent repeats to the next leader is taken once more, though it was acknowledged.",
+    why: "An acknowledged status update is processed again when the agent resends it to the next leader.",
     edits: [
       {
         file: "src/state/decide/tasks.ts",
@@ -18,7 +18,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "22b",
-    why: "A change of a store whose answer was lost with the leader is decided once more when it comes again.",
+    why: "A store change is executed again when it is retried after a failover.",
     edits: [
       {
         file: "src/state/decide/stores.ts",
@@ -32,7 +32,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "25a",
-    why: "Applying an event depends on something else than state and event, here on what the process did before.",
+    why: "Applying an event is not deterministic: it depends on process-local state.",
     edits: [
       {
         file: "src/state/evolve/tasks.ts",
@@ -46,7 +46,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "25b",
-    why: "A snapshot says that it is as of another entry than it is, so that a restart applies an entry twice.",
+    why: "A snapshot is saved under the wrong index, so a restart applies an entry twice.",
     edits: [
       {
         file: "src/master/master.ts",

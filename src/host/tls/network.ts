@@ -30,7 +30,7 @@ export function createTlsNetwork(files: Pick<LiveTlsFiles, "current" | "onChange
       const server = createServer(options, (socket) => acceptSocket(socket, accept, () => peerNames(socket)));
       files.onChange((renewed) => server.setSecureContext(settingsOf(renewed)));
       server.on("tlsClientError", (error, socket) => {
-        tracer.warn("raft.stranger", { from: socket.remoteAddress, reason: error.message });
+        tracer.warn("raft.unknown-peer", { from: socket.remoteAddress, reason: error.message });
         // Node leaves it open when the handshake takes too long.
         socket.destroy();
       });

@@ -1,8 +1,8 @@
-// Questions and answers over a channel, in both directions, and bytes that one side makes as the other asks for them.
+// Bidirectional RPC between two threads, with pull-based byte streams.
 import { ownBytes } from "./channel.ts";
 import { asError, type FailureNote, noteOf } from "./failures.ts";
 
-/** Bytes that the other side has ready; they are pulled piece by piece. */
+/** Identifies a byte stream that the other thread reads chunk by chunk. */
 export type StreamId = number & { readonly stream: true };
 
 export type CallMessage =
@@ -10,10 +10,10 @@ export type CallMessage =
   | { readonly kind: "answer"; readonly id: number; readonly value: unknown }
   | { readonly kind: "failure"; readonly id: number; readonly note: FailureNote }
   | { readonly kind: "pull"; readonly id: number; readonly stream: StreamId }
-  /** Nobody wants the rest of it. */
+  /** The reader cancels the stream. */
   | { readonly kind: "drop"; readonly stream: StreamId };
 
-/** What one side answers: each a function of one value. */
+/** The methods that one side serves. Each takes one argument. */
 export type Answers = { readonly [name: string]: (argument: never) => Promise<unknown> };
 
 interface Waiting {
@@ -41,14 +41,14 @@ export class ThreadCalls<Theirs extends Answers> {
     return this.#send((id) => ({ kind: "call", id, name, argument })) as ReturnType<Theirs[Name]>;
   }
 
-  /** To be told to the other side, which pulls or drops it. */
+  /** Registers a stream and returns its id. The other thread must read or cancel it. */
   lend(chunks: AsyncIterable<Uint8Array>): StreamId {
     const stream = this.#nextId++ as StreamId;
     this.#lent.set(stream, chunks[Symbol.asyncIterator]());
     return stream;
   }
 
-  /** The bytes of a stream that the other side has lent. */
+  /** Reads a stream that the other thread has registered. */
   async *pull(stream: StreamId): AsyncGenerator<Uint8Array> {
     let isOver = false;
     try {
@@ -66,7 +66,7 @@ export class ThreadCalls<Theirs extends Answers> {
     }
   }
 
-  /** Nobody wants that stream of ours, whatever the other side still asks for. */
+  /** Closes a local stream. Further reads return no data. */
   takeBack(stream: StreamId): void {
     const chunks = this.#lent.get(stream);
     this.#lent.delete(stream);
@@ -80,7 +80,7 @@ export class ThreadCalls<Theirs extends Answers> {
     else this.#settle(message);
   }
 
-  /** No answer will come any more. */
+  /** Rejects all pending and future calls. */
   end(error: Error): void {
     this.#ended = error;
     for (const { reject } of this.#waiting.values()) reject(error);
@@ -116,11 +116,11 @@ export class ThreadCalls<Theirs extends Answers> {
 
   #callOwn({ name, argument }: Extract<CallMessage, { kind: "call" }>): Promise<unknown> {
     const answer = this.#answers[name];
-    if (answer === undefined) return Promise.reject(new Error(`nobody answers "${name}"`));
+    if (answer === undefined) return Promise.reject(new Error(`no handler for "${name}"`));
     return answer(argument as never);
   }
 
-  /** Null after the last. */
+  /** Returns null at the end of the stream. */
   async #nextPiece(stream: StreamId): Promise<Uint8Array | null> {
     const next = await this.#lent.get(stream)?.next();
     if (next !== undefined && next.done !== true) return ownBytes(next.value);

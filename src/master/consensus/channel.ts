@@ -1,15 +1,17 @@
-// Between the thread that decides and answers and the one that keeps heartbeats, votes and the log: messages in order,
-// none lost. In production a port between two threads; in simulations and tests a queue in one.
+// An ordered, reliable message channel between the main thread and the Raft thread. Production uses a MessagePort.
+// Simulations and tests use an in-process queue.
 import type { Clock } from "../../kernel/ports.ts";
 
 export interface Channel<Out, In> {
-  /** @param moved buffers that the message holds and nobody here uses any more: they need not be copied */
+  /** @param transfer buffers in the message to transfer instead of copying */
   post(message: Out, moved?: readonly ArrayBuffer[]): void;
-  /** Once, before anything is posted to this side. */
+  /** Call once, before the other side posts. */
   listen(onMessage: (message: In) => void): void;
 }
 
-/** Both ends of a channel within one thread. Each message has a turn of its own, on the clock of who receives it. */
+/**
+ * Creates both ends of a channel within one thread. Each message is delivered in its own tick of the receiver's clock.
+ */
 export function channelPair<A, B>(
   clockOfFirst: Clock,
   clockOfSecond: Clock,
@@ -44,7 +46,7 @@ class Delivery<Message> {
   }
 }
 
-/** Bytes that may be given away whole: a view of a larger buffer would take all of it along. */
+/** Copies the bytes into a buffer of their own. Transferring a view would transfer its whole underlying buffer. */
 export function ownBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes);
 }

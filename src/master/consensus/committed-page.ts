@@ -1,11 +1,11 @@
-// A part of the committed log for a decider that reads it again.
+// Reads a page of committed entries for the main thread.
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { RaftNode } from "../../raft/index.ts";
 import { COMMITTED_PAGE_BYTES } from "../limits.ts";
 import { bundled } from "./entry-bundle.ts";
 import type { CommittedPage } from "./messages.ts";
 
-/** Who begins with the last entry that it knows gets on, however large that is. */
+/** Lets a reader that starts at its last known entry make progress, however large that entry is. */
 const ENTRIES_MIN = 2;
 
 export function committedPage(

@@ -1,9 +1,9 @@
-// Committed entries on their way to the deciding thread: all payloads in one buffer, which is handed over, not copied again.
+// Packs committed entries into one buffer that can be transferred to the main thread without another copy.
 import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
 import type { Entry } from "../../raft/index.ts";
 
 export interface EntryBundle {
-  /** The entries follow one another. */
+  /** The index of the first entry. The entries are consecutive. */
   readonly first: LogIndex;
   readonly terms: readonly Term[];
   /** Where each payload ends in `bytes`. */

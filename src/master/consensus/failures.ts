@@ -1,4 +1,4 @@
-// Errors between two threads: what their receivers look at goes along, their classes do not by themselves.
+// Serializes errors between threads, because structured cloning loses their class and fields.
 import { InvariantError } from "../../kernel/assert.ts";
 import { LogDamage, LogFailure } from "../../log/index.ts";
 import { MembershipError, type MembershipRefusal } from "../../raft/index.ts";

@@ -1,6 +1,5 @@
-// This master's member of the Raft group, with its log: what must go on however busy the deciding thread is. It runs on a
-// thread of its own and is spoken to by messages. A deciding thread that gives no sign of life is no reason to stop, but
-// it cannot lead: leadership is handed over then.
+// The Raft thread: runs this master's Raft node and log, so that heartbeats and votes continue however busy the main
+// thread is. If the main thread stops responding, the member keeps running but transfers leadership.
 import { InvariantError } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import { openLog } from "../../log/index.ts";
@@ -34,18 +33,18 @@ import type {
 import { Outbox } from "./outbox.ts";
 import { ProposalsInOrder } from "./proposals.ts";
 
-/** What a member is once its log is open: enough for the deciding side to begin. */
+/** The information that the main thread needs in order to start, available once the log is open. */
 export interface OpenedMember {
-  /** Of the newest snapshot on disk; 0 if there is none. */
+  /** The index of the newest snapshot on disk, or 0. */
   readonly snapshotIndex: LogIndex;
   readonly status: MemberStatus;
-  /** For whoever looks at the log beside the master, in the same thread. */
+  /** Direct access for observers in the same thread. */
   readonly raft: Pick<RaftNode, "readCommitted" | "status">;
 }
 
 /**
- * Opens the log; the decider's call `start` joins the cluster.
- * @throws LogDamage if the data directory cannot be trusted
+ * Opens the log. The member joins the cluster when the main thread calls `start`.
+ * @throws LogCorruptionError if the log is corrupt and cannot be repaired
  */
 export async function openMember(
   options: MemberOptions,
@@ -77,12 +76,12 @@ class Member {
   readonly #timers: Timers;
   readonly #openedInMs: number;
   #role: RoleStatus | null = null;
-  /** The last closing that the decider has told. */
+  /** The sequence number of the last `close` message from the main thread. */
   #closing = 0;
   #isClosed = true;
   #changes = 0;
   #told: RaftStatus | null = null;
-  /** Monotonic milliseconds at which the deciding thread was known to get on. */
+  /** When the main thread last responded, on the monotonic clock. */
   #awakeMs: number;
 
   constructor(
@@ -176,7 +175,7 @@ class Member {
     }
   }
 
-  /** The decider has what it proposed itself: it is only told that it is committed. */
+  /** The main thread already has its own proposals, so it gets only the commit index for them. */
   #onCommitted(entries: readonly Entry[]): void {
     const foreign = entries.filter((entry) => !this.#proposals.isOwn(entry));
     if (foreign.length === entries.length) this.#outbox.postEntries(entries);
@@ -197,7 +196,7 @@ class Member {
     if (role.ready && open === null) this.#openSoon();
   }
 
-  /** Null unless this member leads and writes nothing by itself for now. */
+  /** Opens the log for proposals. Returns null if this member is not the leader or may still append entries itself. */
   #opened(): OpenLog | null {
     const { role, term, ready } = this.#role ?? {};
     if (role !== "leader" || ready !== true || term === undefined || this.#changes > 0) return null;
@@ -242,7 +241,7 @@ class Member {
     this.#calls.takeBack(stream);
   }
 
-  /** The snapshot can be read until the decider has had all of it or drops it. */
+  /** The snapshot stays open until the main thread finishes or cancels the stream. */
   #openSnapshot(): ReturnType<MemberAnswers["openSnapshot"]> {
     return new Promise((resolve, reject) => {
       const read = this.#node.readSnapshot(
@@ -262,13 +261,13 @@ class Member {
     const silentMs = this.#options.clock.monotonicMs() - this.#awakeMs;
     if (silentMs < DECIDER_SILENT_MS_MAX) return;
     this.#awakeMs += DECIDER_SILENT_MS_MAX;
-    this.#options.tracer.error("the deciding thread does not get on: leadership is handed over", {
+    this.#options.tracer.error("the main thread is unresponsive: transferring leadership", {
       silentMs: Math.round(silentMs),
     });
     this.#node.transferLeadership();
   }
 
-  /** A leader's changes all the time: how far the others are. */
+  /** Sends the status if it has changed. A leader always sends it, because it includes follower progress. */
   #tellStatus(): void {
     const status = this.#status();
     const before = this.#told;
@@ -299,7 +298,10 @@ function causeOf(error: unknown): FatalCause {
   return error instanceof InvariantError ? "bug" : "disk";
 }
 
-/** Tells once when nothing more will be read of them: a generator that was never begun would keep that to itself. */
+/**
+ * Calls `onDone` when the iteration finishes or is canceled. A generator cannot: its `finally` block does not run if it
+ * never started.
+ */
 function untilOver(chunks: AsyncIterable<Uint8Array>, over: () => void): AsyncIterable<Uint8Array> {
   return {
     [Symbol.asyncIterator]() {

@@ -1,5 +1,5 @@
-// What the two threads of a master tell each other. "Member" is the side that keeps the log, votes and heartbeats;
-// "decider" the side that decides commands, holds the state and answers.
+// The messages between a master's two threads. The member (Raft thread) runs the log, elections and heartbeats. The
+// decider (main thread) holds the state, decides commands and serves requests.
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import type { ArchiveHealth } from "../../log/index.ts";
 import type { Entry, Membership, MembershipChange, RaftStatus, RoleStatus } from "../../raft/index.ts";
@@ -9,13 +9,16 @@ import type { CallMessage, StreamId } from "./calls.ts";
 import type { EntryBundle } from "./entry-bundle.ts";
 
 /**
- * From when on the decider may append: it numbers its entries itself, and nobody else may take a number meanwhile. The
- * member writes memberships of its own, so the decider closes the log before it asks for a change or a transfer, and the
- * member opens it again when nothing of the kind is left.
+ * Permits the main thread to propose entries after `last`. The main thread assigns indexes itself, so it must be the
+ * only writer. The Raft node appends membership entries, so the main thread closes the log before a membership change
+ * or a leadership transfer, and the Raft thread reopens it afterwards.
  */
 export interface OpenLog {
   readonly last: LogIndex;
-  /** Of the last closing that the member has heard of: an older one opens nothing. */
+  /**
+   * The sequence number of the last `close` that the Raft thread received. The permission is void if a newer one was
+   * sent.
+   */
   readonly closing: number;
 }
 
@@ -25,19 +28,19 @@ export interface MemberStatus extends RaftStatus {
 
 export type ToMember =
   | CallMessage
-  /** Entries from `first` on, of the term in which this member leads. */
+  /** Proposes the entry with index `first` in the leader's term. */
   | {
       readonly kind: "propose";
       readonly term: Term;
       readonly first: LogIndex;
       readonly payload: Uint8Array;
     }
-  /** Nothing is proposed after it until the log is open again. */
+  /** No proposals follow until the log is reopened. */
   | { readonly kind: "close"; readonly closing: number }
   | { readonly kind: "transfer"; readonly to: MemberId | null }
-  /** Bytes of entries that the decider has applied. */
+  /** Acknowledges applied entries, for flow control. */
   | { readonly kind: "taken"; readonly bytes: number }
-  /** The answer to `ping`: the deciding thread gets on. */
+  /** The response to `ping`. */
   | { readonly kind: "awake" };
 
 export type ToDecider =
@@ -49,30 +52,30 @@ export type ToDecider =
       readonly status: MemberStatus;
     }
   | { readonly kind: "open"; readonly term: Term; readonly open: OpenLog }
-  /** Committed entries that the decider does not have. */
+  /** Committed entries that the main thread does not have. */
   | { readonly kind: "entries"; readonly entries: EntryBundle }
-  /** All up to here is committed; what was not sent are the decider's own proposals of this term. */
+  /** The commit index. Entries that were not sent are the main thread's own proposals from this term. */
   | { readonly kind: "committed"; readonly index: LogIndex }
   | { readonly kind: "status"; readonly status: MemberStatus }
   | { readonly kind: "ping" }
   | { readonly kind: "fatal"; readonly reason: string; readonly cause: FatalCause };
 
-/** What the member answers. */
+/** The RPC methods of the Raft thread. */
 export type MemberAnswers = {
   readonly start: (nothing: null) => Promise<null>;
   readonly measure: (nothing: null) => Promise<MemberMeasures>;
   readonly confirmRead: (nothing: null) => Promise<LogIndex>;
   readonly saveSnapshot: (snapshot: SnapshotToSave) => Promise<null>;
-  /** Committed entries from this index on, some of them, and how far all that is committed goes. */
+  /** Returns a page of committed entries from this index, and the commit index. */
   readonly readCommitted: (from: LogIndex) => Promise<CommittedPage>;
   readonly openSnapshot: (nothing: null) => Promise<LentSnapshot | null>;
   readonly changeMembership: (change: MembershipChange) => Promise<Membership>;
   readonly stop: (nothing: null) => Promise<null>;
 };
 
-/** What the decider answers. */
+/** The RPC methods of the main thread. */
 export type DeciderAnswers = {
-  /** Its state is to be replaced by this snapshot's. */
+  /** Replaces the state with the snapshot's. */
   readonly restore: (snapshot: LentSnapshot) => Promise<null>;
 };
 
@@ -91,7 +94,7 @@ export interface CommittedPage {
   readonly commit: LogIndex;
 }
 
-/** What an entry takes on its way, beside its payload. Bytes. */
+/** The memory overhead of an entry in transit. */
 const ENTRY_PLACE_BYTES = 64;
 
 export function placeBytes(entries: readonly Pick<Entry, "payload">[]): number {

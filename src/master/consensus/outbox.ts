@@ -1,5 +1,5 @@
-// The member's way to the deciding thread. Everything keeps its order; where entries come faster than the decider applies
-// them, as while a follower catches up, all that follows waits here, and the entries cost no second copy until then.
+// An ordered queue from the Raft thread to the main thread, with backpressure. If entries commit faster than they are
+// applied, as when a follower catches up, later messages wait here. Entries are not copied until they are sent.
 import type { Entry } from "../../raft/index.ts";
 import { ENTRIES_ON_THE_WAY_BYTES } from "../limits.ts";
 import type { Channel } from "./channel.ts";
@@ -29,7 +29,7 @@ export class Outbox {
     else this.#send(entries);
   }
 
-  /** The decider has applied so many bytes of entries. */
+  /** Call when the main thread has applied this many bytes of entries. */
   taken(bytes: number): void {
     this.#bytesOnTheWay -= bytes;
     while (this.#waiting.length > 0 && !this.#isFull()) {

@@ -1,5 +1,5 @@
-// What the decider has proposed, on its way into Raft. The decider has numbered its entries already: each must get its
-// number, or none, and then none after it either.
+// Feeds the main thread's proposals to Raft in order. Their indexes are already assigned: each entry must get its
+// index, or else be dropped along with all later ones.
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, asTerm, type LogIndex, type Term } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
@@ -15,11 +15,11 @@ export interface Proposal {
 export class ProposalsInOrder {
   readonly #clock: Clock;
   readonly #propose: (payload: Uint8Array) => ProposeResult;
-  /** Raft takes nothing just now, as while leadership is handed over. */
+  /** Proposals that Raft cannot accept yet. */
   #waiting: Proposal[] = [];
   #term: Term = asTerm(0);
   #last: LogIndex = asIndex(0);
-  /** Payloads that came from the decider in this term. */
+  /** The payloads that the main thread proposed in this term. */
   #own: WeakSet<Uint8Array> = new WeakSet();
 
   constructor(clock: Clock, propose: (payload: Uint8Array) => ProposeResult) {
@@ -27,13 +27,13 @@ export class ProposalsInOrder {
     this.#propose = propose;
   }
 
-  /** The decider may propose from now on, after this index. */
+  /** Accepts proposals for this term, starting after index `last`. */
   beginAt(term: Term, last: LogIndex): void {
     this.#term = term;
     this.#last = last;
   }
 
-  /** Of the last entry that Raft has taken. */
+  /** The index of the last entry that Raft accepted. */
   last(): LogIndex {
     return this.#last;
   }
@@ -46,7 +46,7 @@ export class ProposalsInOrder {
     return this.#own.has(payload);
   }
 
-  /** Leadership is lost: the decider will want everything from the log. */
+  /** Call on losing leadership. The main thread then needs all entries from the log. */
   endTerm(): void {
     this.#term = asTerm(0);
     this.#last = asIndex(0);
@@ -62,7 +62,7 @@ export class ProposalsInOrder {
   #take({ first, payload }: Proposal): boolean {
     const result = this.#propose(payload);
     if (!result.ok) return result.reason !== "overloaded";
-    assert(result.index === first, "an entry gets the number that the decider has given it", {
+    assert(result.index === first, "an entry must get the index that the main thread assigned", {
       first,
       index: result.index,
     });

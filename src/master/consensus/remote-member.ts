@@ -1,5 +1,5 @@
-// The deciding side's hold on its member of the Raft group: what it was told last, and the way to ask for more. Entries are
-// numbered here, so that the state can go ahead of the log without a word from the other thread.
+// The main thread's proxy for the Raft thread. It caches the last status and assigns entry indexes locally, so that the
+// state can run ahead of the log without a round trip.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Entry, Membership, MembershipChange, RoleStatus } from "../../raft/index.ts";
 import type { MemberMeasures } from "../counts/measures.ts";
@@ -17,9 +17,9 @@ import {
   type ToMember,
 } from "./messages.ts";
 
-/** What the member tells of its own accord. Each in the order in which it happened there. */
+/** Callbacks from the Raft thread, in the order of the events. */
 export interface Decider {
-  /** Committed entries; what this side has proposed itself in this term is not among them. */
+  /** Applies committed entries, excluding the main thread's own proposals from this term. */
   applyCommitted(entries: readonly Entry[]): void;
   /** Everything up to this index is committed. */
   onCommitted(index: LogIndex): void;
@@ -33,7 +33,7 @@ export class RemoteMember {
   readonly #decider: Decider;
   readonly #calls: ThreadCalls<MemberAnswers>;
   #status: MemberStatus;
-  /** The last entry of the log that this side knows of, its own proposals among them. */
+  /** The last known index, including local proposals. */
   #last: LogIndex;
   #committed: LogIndex;
   #isOpen = false;
@@ -55,7 +55,7 @@ export class RemoteMember {
     await this.#calls.ask("start", null);
   }
 
-  /** Hands over leadership if it can; writes under way are waited for. */
+  /** Transfers leadership if possible and waits for pending writes. */
   async stop(): Promise<void> {
     this.#isOpen = false;
     await this.#calls.ask("stop", null);
@@ -66,7 +66,7 @@ export class RemoteMember {
     return this.#isOpen;
   }
 
-  /** @returns the index that the entry has in this term, or null: the log takes nothing */
+  /** @returns the entry's index, or null if the log is closed to proposals */
   propose(payload: Uint8Array): LogIndex | null {
     if (!this.#isOpen) return null;
     const first = asIndex(this.#last + 1);
@@ -76,7 +76,10 @@ export class RemoteMember {
     return first;
   }
 
-  /** Resolves once this member is known to lead, and what was committed at the call has been told here; rejects otherwise. */
+  /**
+   * Resolves once leadership is confirmed and all entries committed before the call have been delivered. Rejects
+   * otherwise.
+   */
   async confirmRead(): Promise<void> {
     await this.#calls.ask("confirmRead", null);
   }
@@ -94,7 +97,7 @@ export class RemoteMember {
     }
   }
 
-  /** Committed entries from this index on, not always all of them, and how far the log is committed. */
+  /** Returns a page of committed entries from this index, and the commit index. */
   async readCommitted(
     from: LogIndex,
   ): Promise<{ readonly entries: readonly Entry[]; readonly commit: LogIndex }> {
@@ -122,7 +125,7 @@ export class RemoteMember {
     return membership;
   }
 
-  /** As far as it has been told here. */
+  /** The last status received, updated with the local indexes. */
   status(): MemberStatus {
     const committed = this.#committed;
     return {
@@ -133,7 +136,7 @@ export class RemoteMember {
     };
   }
 
-  /** How far entries have been told here to be committed. */
+  /** The last commit index delivered to this thread. */
   committed(): LogIndex {
     return this.#committed;
   }

@@ -1,17 +1,19 @@
-// How many agents there are of each kind, what the reachable ones have, and how many came and went.
+// Counts agents by state, their total resources, and registrations and removals.
 import type { AgentId } from "../../kernel/ids.ts";
 import type { AgentRemoved, Event } from "../../state/events.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
 
-/** An agent is of one kind at a time. "deactivated": connected, but an operator has taken it out of the offers. */
+/**
+ * An agent is in exactly one of these states. "deactivated" means connected, but excluded from offers by an operator.
+ */
 export type AgentKind = "active" | "deactivated" | "disconnected" | "unreachable";
 
 export class AgentCounts {
   readonly kinds: Record<AgentKind, number> = none();
-  /** What the agents have that are not unreachable. */
+  /** The resources of all agents that are not unreachable. */
   readonly totals: ScalarSums = new ScalarSums();
-  /** All that follow are counted since this process began. */
+  /** This and the following counters start at zero with the process. */
   registered = 0;
   reregistered = 0;
   readonly removed: Record<AgentRemoved["cause"], number> = {
@@ -20,13 +22,13 @@ export class AgentCounts {
     maintenance: 0,
     expired: 0,
   };
-  /** Of agents that lost their connection: how many were given a deadline, came back in time, and did not. */
+  /** Disconnected agents: timeout started, reconnected in time, and timed out. */
   readonly lost = { scheduled: 0, canceled: 0, completed: 0 };
-  /** Did not come back to a new leader in time. */
+  /** Agents that did not reregister in time after a failover. */
   lostToNewLeader = 0;
   readonly #scheduled = new Set<AgentId>();
 
-  /** Another state takes the place of the one that was counted. */
+  /** Recounts after the state was replaced. */
   begin(state: ClusterState): void {
     this.#scheduled.clear();
     this.#countAll(state);
@@ -37,7 +39,7 @@ export class AgentCounts {
     if (agent !== undefined) this.#count(agent, -1);
   }
 
-  /** @param isNew it happens now: an older one changes what there is, and counts for nothing else */
+  /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(state: ClusterState, event: Event, isNew: boolean): void {
     if (event.kind === "LeaderElected") {
       this.begin(state);
@@ -99,7 +101,7 @@ function changedBy(state: ClusterState, event: Event): Agent | undefined {
   return changesAgent(event) ? state.agents.get(event.agentId) : undefined;
 }
 
-/** Its kind, or what it has. */
+/** True if the event may change an agent's state or resources. */
 function changesAgent(event: Event): event is Extract<Event, { readonly agentId: AgentId }> {
   switch (event.kind) {
     case "AgentRegistered":

@@ -1,5 +1,5 @@
-// What the cluster has and what has happened in it, as numbers that every event keeps up: whoever wants to know asks for
-// them at no cost, however large the cluster is, on the leader and on all others. They are no part of the state.
+// Cluster gauges and counters that every replica updates incrementally with each event, so that reading them is O(1).
+// They are not part of the replicated state.
 import type { LogIndex } from "../../kernel/ids.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -13,15 +13,15 @@ export class ClusterCounts {
   readonly agents: AgentCounts = new AgentCounts();
   readonly offers: OfferCounts = new OfferCounts();
   readonly commands: CommandCounts = new CommandCounts();
-  /** Entries up to here are older than this process, or were counted already. */
+  /** Entries up to this index predate the process or have already been counted. */
   #counted: LogIndex;
 
-  /** @param opened the last entry that the log held when this process opened it */
+  /** @param lastIndexAtStartup the log's last index when this process opened it */
   constructor(opened: LogIndex) {
     this.#counted = opened;
   }
 
-  /** Another state takes the place of the one that was counted. */
+  /** Recounts after the state was replaced. */
   begin(state: ClusterState): void {
     this.tasks.begin(state);
     this.agents.begin(state);
@@ -29,14 +29,14 @@ export class ClusterCounts {
     this.commands.begin(state);
   }
 
-  /** Ahead of the event's being applied to the state; `after` follows. */
+  /** Call before applying the event, and call `after` afterwards. */
   before(state: ClusterState, event: Event): void {
     this.tasks.before(state, event);
     this.agents.before(state, event);
     this.offers.before(state, event);
   }
 
-  /** @param index of its entry; null if this master has just decided it */
+  /** @param index the entry's index, or null if the event has not been proposed yet */
   after(state: ClusterState, event: Event, index: LogIndex | null): void {
     const isNew = index === null || index > this.#counted;
     this.tasks.after(state, event, isNew);
@@ -45,7 +45,7 @@ export class ClusterCounts {
     this.commands.after(event);
   }
 
-  /** All events of the entry were applied. */
+  /** Call after applying all events of the entry. */
   entryDone(index: LogIndex): void {
     if (index > this.#counted) this.#counted = index;
   }

@@ -1,5 +1,5 @@
-// How many commands of each kind were decided and with what success, and what frameworks were told: since this process began,
-// and while it led.
+// Counts commands by kind and outcome, and events sent to frameworks. Covers only the terms in which this process was
+// the leader.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Decision } from "../../state/decide.ts";
@@ -7,19 +7,19 @@ import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 
-/** Who comes for the first time is told apart from who comes again, and a yes from a no. */
+/** Counts resubscriptions, reregistrations and declined inverse offers separately. */
 export type CommandKind = Command["kind"] | "resubscribe" | "reregister-agent" | "decline-inverse-offers";
 
 export interface Successes {
-  /** Something came of it. */
+  /** The command produced events or effects. */
   effective: number;
-  /** It was in order, and nothing was to be done: it named what is no more, or came twice. */
+  /** The command was valid but had no effect: a duplicate, or its target no longer exists. */
   idle: number;
   rejected: number;
 }
 
 export interface Traffic {
-  /** Whatever came of them. */
+  /** Accepted calls, whether or not they had an effect. */
   readonly calls: Map<CommandKind, number>;
   readonly events: Map<FrameworkEvent["kind"], number>;
 }
@@ -46,12 +46,12 @@ export class CommandCounts {
     if (frameworkId !== null) addOne(this.#trafficOf(frameworkId).calls, kind);
   }
 
-  /** The framework must be known: nothing is kept of others. */
+  /** The framework must exist, or its counters would never be removed. */
   told(frameworkId: FrameworkId, event: FrameworkEvent): void {
     addOne(this.#trafficOf(frameworkId).events, event.kind);
   }
 
-  /** Another state takes the place of the one that was counted. */
+  /** Drops the counters of removed frameworks after the state was replaced. */
   begin({ frameworks }: ClusterState): void {
     for (const id of this.byFramework.keys()) if (!frameworks.has(id)) this.byFramework.delete(id);
   }
@@ -85,7 +85,7 @@ function kindOf(command: Command): CommandKind {
   return command.kind;
 }
 
-/** Null if no framework has called. */
+/** Returns null if the command did not come from a framework. */
 function callerOf(command: Command): FrameworkId | null {
   switch (command.kind) {
     case "subscribe":

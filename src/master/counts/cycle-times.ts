@@ -1,21 +1,21 @@
-// How long allocation cycles take, put together from their slices, and how long each was waited for. It outlives the terms in
-// which this master leads.
+// Measures how long allocation cycles run (summed over their slices) and how long they wait to start. Outlives
+// leadership terms.
 import { Durations } from "../../kernel/durations.ts";
 import type { CycleMeasures } from "./measures.ts";
 
 export class CycleTimes {
   readonly #work = new Durations();
   readonly #waits = new Durations();
-  /** When a cycle was asked for that has not begun. Monotonic milliseconds. */
+  /** When the next cycle was first requested, on the monotonic clock. */
   #askedMs: number | null = null;
-  /** Of the cycle under way; null if none is. */
+  /** The run time of the current cycle, or null if none is running. */
   #workMs: number | null = null;
 
   asked(nowMs: number): void {
     this.#askedMs ??= nowMs;
   }
 
-  /** @param isUnderWay whether the cycle goes on after this slice */
+  /** @param inProgress true if the cycle has more slices */
   slice(beganMs: number, endedMs: number, isUnderWay: boolean): void {
     if (this.#workMs === null && this.#askedMs !== null) {
       this.#waits.add(beganMs - this.#askedMs);
@@ -26,7 +26,7 @@ export class CycleTimes {
     if (!isUnderWay) this.#work.add(workMs);
   }
 
-  /** This master leads no more: what is under way is not finished. */
+  /** Discards the current cycle when leadership is lost. */
   abandon(): void {
     this.#askedMs = null;
     this.#workMs = null;

@@ -1,4 +1,4 @@
-// How the parts of a master work, as plain numbers. Its member's come from the other thread.
+// A master's internal metrics, as plain data. The member's metrics come from the Raft thread.
 import type { Measured } from "../../kernel/durations.ts";
 import type { LogWritten } from "../../log/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
@@ -6,24 +6,24 @@ import type { RaftStatus } from "../../raft/index.ts";
 export interface MemberMeasures {
   readonly status: RaftStatus;
   readonly log: LogWritten;
-  /** From an append until it is durable. */
+  /** The latency from an append until it is durable. */
   readonly appends: Measured;
-  /** Of the newest snapshot; 0 without one. */
+  /** The size of the newest snapshot, or 0. */
   readonly snapshotBytes: number;
-  /** What it took to open the log and to read it. */
+  /** How long it took to open and read the log. */
   readonly openedInMs: number;
-  /** How late the timers of its thread are; null where nobody looks. */
+  /** The Raft thread's event-loop lag, or null if it is not monitored. */
   readonly lag: Measured | null;
 }
 
 export interface MasterMeasures {
-  /** Null if its thread does not answer in time. */
+  /** Null if the Raft thread does not respond in time. */
   readonly member: MemberMeasures | null;
   /** Commands that wait to be decided. */
   readonly queued: number;
   /** Entries that are not committed yet. */
   readonly inFlight: number;
-  /** What allocation cycles took of the thread, and how long each was waited for. */
+  /** The run time and wait time of allocation cycles. */
   readonly cycles: CycleMeasures;
 }
 

@@ -1,10 +1,10 @@
-// What is offered now, and how many offers were made and became what, of all frameworks and of each.
+// Tracks the resources in outstanding offers, and counts offers by outcome, in total and per framework.
 import type { FrameworkId, OfferId } from "../../kernel/ids.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
 
-/** Since this process began. */
+/** Counters since the process started. */
 export interface OfferSums {
   made: number;
   accepted: number;
@@ -15,10 +15,10 @@ export interface OfferSums {
 export class OfferCounts {
   readonly sums: OfferSums = noOffers();
   readonly byFramework: Map<FrameworkId, OfferSums> = new Map();
-  /** What offers hold: optimistic ones hold nothing. */
+  /** The resources in outstanding offers. Optimistic offers hold none. */
   readonly held: ScalarSums = new ScalarSums();
 
-  /** Another state takes the place of the one that was counted. */
+  /** Recounts after the state was replaced. */
   begin(state: ClusterState): void {
     for (const id of this.byFramework.keys()) if (!state.frameworks.has(id)) this.byFramework.delete(id);
     this.held.clear();
@@ -32,7 +32,7 @@ export class OfferCounts {
     }
   }
 
-  /** @param isNew it happens now: an older one changes what there is, and counts for nothing else */
+  /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(event: Event, isNew: boolean): void {
     if (event.kind === "OffersMade") for (const offer of event.offers) this.#hold(offer, 1);
     if (isNew) this.#note(event);

@@ -1,4 +1,4 @@
-// Sums of what there is of the four scalars that everybody knows, apart for what may be taken back (revocable resources).
+// Sums of the four standard scalar resources, with revocable resources counted separately.
 
 import type { Resources } from "../../allocator/index.ts";
 import { factsOf } from "../../allocator/meta.ts";

@@ -1,4 +1,4 @@
-// Pre-vote, vote and the ways up to leader (Raft paper, 5.2 and 5.4.1; dissertation, 9.6).
+// Pre-vote, voting and the transitions to candidate and leader (Raft paper, 5.2 and 5.4.1; dissertation, 9.6).
 import { asIndex, asTerm, type MemberId } from "../../kernel/ids.ts";
 import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";
@@ -22,12 +22,12 @@ import type { Candidate, Leader, LostEnd, PreCandidate, RaftState } from "../sta
 import { adaptPatience } from "./failure-detection.ts";
 import { abortReceive, becomeFollower, giveUpLeader, hasLiveLeader, resetElectionTimer } from "./roles.ts";
 
-/** The timer of a member that does not lead. */
+/** Advances the election timer of a non-leader. */
 export function tickElection(state: RaftState, out: Output): void {
   if (!mayStand(state)) return;
   state.elapsed++;
   if (state.elapsed >= state.timeout + state.patience) {
-    // Whose disk hangs could win nothing with votes that it cannot make durable, only disturb.
+    // A member with a stalled disk cannot persist its vote, so its campaign would only disrupt the others.
     const stalled = isStalled(state, state.tuning.electionMaxTicks);
     if (!stalled && !awaitsOwnVote(state)) becomePreCandidate(state, out);
     return;
@@ -37,8 +37,8 @@ export function tickElection(state: RaftState, out: Output): void {
 }
 
 /**
- * A voter that has lost nothing. Also one whose removal is not known to be committed: without it the others might be
- * unable to commit just that (dissertation, section 4.2.2).
+ * A voter may campaign unless its log needs repair. So may a removed voter until the removal is known to be committed,
+ * because the others may need it to commit that entry (dissertation, 4.2.2).
  */
 export function mayStand(state: RaftState): boolean {
   if (state.healing?.kind === "damage" || lacksCommitted(state)) return false;
@@ -48,8 +48,8 @@ export function mayStand(state: RaftState): boolean {
 }
 
 /**
- * The leader of this term is dead for certain, so there is no need to wait until it has been silent for long enough. Once
- * a term, and after a random delay; pre-vote decides as always.
+ * The leader's process is known to be dead, so campaign after a short random delay instead of the election timeout.
+ * Happens at most once per term, and still starts with a pre-vote.
  */
 export function onLeaderGone(state: RaftState, member: MemberId): void {
   const { role, tuning } = state;
@@ -62,11 +62,11 @@ export function onLeaderGone(state: RaftState, member: MemberId): void {
   state.timeout = Math.min(state.timeout, soon);
 }
 
-/** Asks whether an election could be won, without disturbing anybody's term. */
+/** Starts a pre-vote, which checks whether an election could be won without incrementing any term. */
 export function becomePreCandidate(state: RaftState, out: Output): void {
   if (mayNotFound(state)) {
     sayBarred(state, out);
-    // It looks again after another timeout, not at every tick, also if its own timeout is that of one that is alone.
+    // Check again after a full timeout instead of at every tick, even in a single-member group.
     resetElectionTimer(state);
     state.timeout = Math.max(state.timeout, state.tuning.electionMinTicks);
     return;
@@ -88,13 +88,15 @@ function sayBarred(state: RaftState, out: Output): void {
   const { foundedElsewhere, knownGroup } = state;
   const why =
     foundedElsewhere === null
-      ? `this member has belonged to group ${knownGroup} and has lost its log`
-      : `${foundedElsewhere} belongs to a group of this name already, and this member has no data`;
-  const reason = `${why}: it founds none, and waits for that group's leader to bring it back, if it is a member`;
-  out.trace.push({ level: "warn", event: "raft.founds-nothing", facts: { reason } });
+      ? `this member belonged to group ${knownGroup} and has lost its log`
+      : `${foundedElsewhere} already belongs to a cluster with this name, and this member has no data`;
+  const reason = `${why}: not bootstrapping a new cluster; waiting for the existing cluster's leader to send its log`;
+  out.trace.push({ level: "warn", event: "raft.bootstrap-blocked", facts: { reason } });
 }
 
-/** Starts a term of its own (figure 2, "candidates"). Its vote and its requests leave once term and log are durable. */
+/**
+ * Starts an election in a new term (figure 2, "candidates"). Vote requests are sent once the term and log are durable.
+ */
 export function becomeCandidate(state: RaftState, transfer: boolean, out: Output): void {
   state.term = asTerm(state.term + 1);
   state.votedFor = state.self;
@@ -105,17 +107,20 @@ export function becomeCandidate(state: RaftState, transfer: boolean, out: Output
   canvass(state, out);
 }
 
-/** Notes after which write the own vote counts. */
+/** Records which write must be durable before the candidate's own vote counts. */
 export function tieOwnVote(state: RaftState): void {
   if (state.role.kind === "candidate") state.role.ownVoteAfter ??= state.durability.lastWrite;
 }
 
-/** A new term would only wait for another write, and one that is alone would start a term at every tick. */
+/**
+ * True until the candidate's own vote is durable. Starting another term meanwhile would only wait for another write,
+ * and a single-member group would do so at every tick.
+ */
 function awaitsOwnVote(state: RaftState): boolean {
   return state.role.kind === "candidate" && !state.role.votes.has(state.self);
 }
 
-/** Counts the own vote once it is durable; `durable` is the number of the last durable write. */
+/** Counts the candidate's own vote once it is durable. `durable` is the number of the last durable write. */
 export function countOwnVote(state: RaftState, durable: number, out: Output): void {
   if (state.role.kind !== "candidate" || state.role.ownVoteAfter === null) return;
   if (state.role.ownVoteAfter > durable || state.role.votes.has(state.self)) return;
@@ -140,12 +145,12 @@ export function onPreVote(state: RaftState, message: PreVote, out: Output): void
 
 export function onPreVoteReply(state: RaftState, message: PreVoteReply, out: Output): void {
   if (state.role.kind !== "precandidate" || message.forTerm !== state.term + 1) return;
-  // A refusal may become a grant when the refuser's leader has been silent for long enough: the last word counts.
+  // The latest response wins: a rejection can become a grant once the voter's leader has timed out.
   note(state.role, message);
   if (resultFor(state, state.role) === "won") becomeCandidate(state, false, out);
 }
 
-/** The sender's term is ours by now. The same candidate may ask again and gets the same answer. */
+/** The terms are equal by now. A repeated request from the same candidate gets the same response. */
 export function onVote(state: RaftState, message: Vote, out: Output): void {
   const free = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
   const open = (free || state.votedFor === message.from) && knowsItsEnd(state);
@@ -168,7 +173,7 @@ export function onVote(state: RaftState, message: Vote, out: Output): void {
   sendDurable(state, reply);
 }
 
-/** The candidate's log lacks nothing that this member knows of, and would not begin a group where there is one. */
+/** True if the candidate's log is up to date, and electing it would not bootstrap a second group. */
 function mayFollow(state: RaftState, message: PreVote | Vote): boolean {
   const { lostEnd } = state;
   if (lostEnd !== null && !reaches(message, lostEnd)) return false;
@@ -176,14 +181,14 @@ function mayFollow(state: RaftState, message: PreVote | Vote): boolean {
 }
 
 /**
- * A vote says that the candidate's log is no older than the voter's, for which its last entry is enough. So a member whose
- * log was damaged can give one if it knows where that log ended.
+ * Voting needs only the voter's last index and term. A member with a corrupt log can therefore vote if it knows where
+ * that log ended.
  */
 function knowsItsEnd({ healing, lostEnd }: RaftState): boolean {
   return healing?.kind !== "damage" || lostEnd !== null;
 }
 
-/** Raft paper, section 5.4.1, for an end that is not there any more. */
+/** The up-to-date check (Raft paper, 5.4.1) against the end of the log before it was corrupted. */
 function reaches({ lastIndex, lastTerm }: PreVote | Vote, end: LostEnd): boolean {
   return lastTerm === end.term ? lastIndex >= end.index : lastTerm > end.term;
 }
@@ -194,7 +199,10 @@ export function onVoteReply(state: RaftState, message: VoteReply, out: Output): 
   concludeVote(state, state.role, out);
 }
 
-/** Asks all voters that have not granted yet; said again at every heartbeat, since messages get lost. */
+/**
+ * Sends requests to all voters that have not granted theirs. Repeated every heartbeat interval, because messages can be
+ * lost.
+ */
 function canvass(state: RaftState, out: Output): void {
   if (state.role.kind !== "precandidate" && state.role.kind !== "candidate") return;
   for (const member of everyMember(state.membership)) {
@@ -232,7 +240,7 @@ function resultFor(state: RaftState, { votes, amnesiacs }: PreCandidate | Candid
   return electionResult(state.membership, votes, amnesiacs);
 }
 
-/** Starts to lead with an entry of its own, so that what earlier terms left can be committed with it (section 8). */
+/** Becomes the leader and appends an entry, whose commit also commits the entries of earlier terms (section 8). */
 function becomeLeader(state: RaftState, out: Output): void {
   abortReceive(state, out);
   const end = lastIndex(state.log);
@@ -258,7 +266,7 @@ function becomeLeader(state: RaftState, out: Output): void {
   };
   state.role = leader;
   adaptPatience(state);
-  // Every voter has granted: nobody knows of anything that this log lacks.
+  // Every voter granted its vote, so this log is complete and needs no repair.
   state.healing = null;
   state.lostEnd = null;
   appendOwn(state, leader, [termStartPayload(state)]);

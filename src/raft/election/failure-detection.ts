@@ -1,28 +1,27 @@
-// How long a member that lives may keep silent before others conclude that it is gone. Busy is not dead: the machines, disks
-// and networks of a cluster differ, and from one minute to the next, so members measure instead of assuming.
+// The adaptive election timeout. Hosts, disks and networks vary with load, so members measure delays to avoid mistaking
+// a slow leader for a dead one.
 //
-// The rule. Each member remembers the greatest lateness of somebody who turned out to be alive: of its leader's next word, also
-// of a leader that had been given up meanwhile; of a follower's, if it leads; and of its own ticks. It halves every `calmTicks`
-// (10 s). While a member follows or leads, it waits for LATENESSES times as long, but no less than the drawn election timeout
-// (300 to 600 ms) and no more than `electionCeilingTicks` (3 s). What is later than that was a stop or a cut and teaches
-// nothing. Who stands for election, or waits for the outcome of one, waits once the lateness longer, for the votes are late too,
-// but no more than the shortest timeout: where votes were split, nobody leads meanwhile.
+// Each member remembers the largest delay of a process that turned out to be alive: its leader (even a suspected one),
+// a follower, or its own ticks. The value halves every `delayHalfLifeTicks` (10 s). A leader, or a follower that has
+// one, waits DELAY_MULTIPLIER times that delay, but at least the randomized election timeout (300 to 600 ms) and at
+// most `electionCeilingTicks` (3 s). Longer delays count as outages and are ignored. During an election the timeout
+// grows by the delay only once, and by at most the minimum timeout, because a split vote leaves the group without a
+// leader.
 //
-// So at rest nothing is waited for in vain, and a leader whose process is dead is replaced at once at any time, because its
-// machine refuses connections (`onLeaderGone`); only one that hangs, or whose machine is dark, is noticed later where much
-// comes late.
+// A quiet cluster therefore keeps its short timeout. A crashed leader is always replaced immediately, because its host
+// refuses connections (`onLeaderGone`). Only a hung or unreachable leader is detected later under load.
 import { isAlone } from "../membership/membership.ts";
 import type { RaftState } from "../state.ts";
 
-/** So many times the greatest lateness must pass before silence means anything. */
+/** The timeout is this multiple of the largest recent delay. */
 const LATENESSES = 4;
 
-/** Somebody was silent for so many ticks and is alive: a heartbeat was due long before. */
+/** Records the gap between two messages from a live member. One heartbeat interval of it is expected. */
 export function noteSilence(state: RaftState, ticks: number): void {
   noteLateness(state, ticks - state.tuning.heartbeatTicks);
 }
 
-/** Somebody who is alive was late by so many ticks. */
+/** Records a delay of a live member. */
 export function noteLateness(state: RaftState, ticks: number): void {
   const { tuning, lateness, now } = state;
   if (ticks * LATENESSES <= tuning.electionMinTicks || ticks > tuning.electionCeilingTicks) return;
@@ -32,12 +31,12 @@ export function noteLateness(state: RaftState, ticks: number): void {
   adaptPatience(state);
 }
 
-/** To be called when somebody was heard, or another role was taken: between these the patience stays as it is. */
+/** Recomputes the timeout extension. Call after a message from the leader or a role change. */
 export function adaptPatience(state: RaftState): void {
   state.patience = state.lateness.late === 0 ? 0 : patienceOf(state);
 }
 
-/** Ticks beyond the drawn timeout. */
+/** Returns the ticks to add to the randomized timeout. */
 function patienceOf(state: RaftState): number {
   const { tuning, lateness, role, membership, self } = state;
   const late = remembered(state);

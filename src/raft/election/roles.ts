@@ -1,4 +1,4 @@
-// The way down: any role to follower. The ways up are in election.ts.
+// The transition to follower, and tracking of the current leader. The other transitions are in election.ts.
 import { assert } from "../../kernel/assert.ts";
 import type { MemberId, Term } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
@@ -7,7 +7,7 @@ import type { Leader, RaftState } from "../state.ts";
 import { adaptPatience, noteSilence } from "./failure-detection.ts";
 import { drawTimeout } from "./timeouts.ts";
 
-/** Follows in the given term. The vote is kept unless the term is new (Raft paper, figure 2, "all servers"). */
+/** Becomes a follower in the given term. A new term clears the vote (Raft paper, figure 2, "all servers"). */
 export function becomeFollower(state: RaftState, term: Term, leader: MemberId | null, out: Output): void {
   assert(term >= state.term, "terms never decrease", { term, current: state.term });
   if (state.role.kind === "leader") failReads(state.role, out);
@@ -22,20 +22,20 @@ export function becomeFollower(state: RaftState, term: Term, leader: MemberId | 
   if (leader !== null) state.leaderHeardAt = state.now;
 }
 
-/** Starts the wait for the next election with a fresh timeout. */
+/** Restarts the election timer with a new randomized timeout. */
 export function resetElectionTimer(state: RaftState): void {
   state.elapsed = 0;
   state.timeout = drawTimeout(state.tuning, state.membership, state.self, state.random);
   adaptPatience(state);
 }
 
-/** Another election begins. The leader may have been silent only, which it then says itself. */
+/** Remembers the current leader when an election starts, in case it turns out to be only slow. */
 export function giveUpLeader(state: RaftState): void {
   const { role, leaderHeardAt: heardAt } = state;
   if (role.kind === "follower" && role.leader !== null) state.givenUp = { leader: role.leader, heardAt };
 }
 
-/** The member speaks as a leader: if it is the one that was given up, it was alive all the time. */
+/** If a message comes from the suspected leader, records how long it was silent. */
 export function hearGivenUp(state: RaftState, leader: MemberId): void {
   const { givenUp, now } = state;
   if (givenUp?.leader !== leader) return;
@@ -43,7 +43,7 @@ export function hearGivenUp(state: RaftState, leader: MemberId): void {
   noteSilence(state, now - givenUp.heardAt);
 }
 
-/** Notes a sign of life from the leader of the current term. */
+/** Records contact with the leader of the current term. */
 export function hearLeader(state: RaftState, leader: MemberId, out: Output): void {
   assert(state.role.kind !== "leader", "two leaders in one term", { term: state.term, leader });
   if (state.role.kind !== "follower") becomeFollower(state, state.term, leader, out);
@@ -57,9 +57,7 @@ export function hearLeader(state: RaftState, leader: MemberId, out: Output): voi
   if (state.lateness.late > 0) adaptPatience(state);
 }
 
-/**
- * True while a leader is alive for all this member knows: then it supports no other candidate (section 6, end).
- */
+/** Leader stickiness: a member that has recently heard from a leader supports no other candidate (end of section 6). */
 export function hasLiveLeader(state: RaftState): boolean {
   if (state.role.kind === "leader") return true;
   const isLed = state.role.kind === "follower" && state.role.leader !== null;
@@ -68,7 +66,7 @@ export function hasLiveLeader(state: RaftState): boolean {
   return heard && isLed;
 }
 
-/** Gives up the snapshot that is being received. */
+/** Aborts the snapshot that is being received. */
 export function abortReceive(state: RaftState, out: Output): void {
   if (state.receiving === null) return;
   out.receive.push({ kind: "abort", meta: state.receiving.meta });

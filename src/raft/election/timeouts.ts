@@ -1,4 +1,4 @@
-// Election timeouts: drawn anew for each election, so that a split vote does not repeat (Raft paper, section 5.2).
+// Randomized election timeouts, which make repeated split votes unlikely (Raft paper, section 5.2).
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between } from "../../kernel/random.ts";
@@ -6,7 +6,7 @@ import type { CoreTuning } from "../limits.ts";
 import { isAlone } from "../membership/membership.ts";
 import type { Membership } from "../types.ts";
 
-/** Ticks. A member that is alone has nobody to disturb and stands at its first tick. */
+/** Returns ticks. A sole voter cannot disrupt anyone, so it campaigns on its first tick. */
 export function drawTimeout(
   tuning: CoreTuning,
   membership: Membership,

@@ -1,5 +1,5 @@
-// Leadership transfer (dissertation, section 3.10): the leader takes no more proposals, brings the target up to date
-// and tells it to stand at once. If that does not succeed within an election timeout, it leads on.
+// Leadership transfer (dissertation, section 3.10). The leader stops accepting proposals, brings the target up to date
+// and sends TimeoutNow. It aborts the transfer after one election timeout.
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
 import { isVoter } from "../membership/membership.ts";
@@ -16,7 +16,9 @@ export function onTransfer(state: RaftState, wanted: MemberId | null, out: Outpu
   completeTransfer(state, leader, to, out);
 }
 
-/** Sends the order once the target holds all of the log; said again at each of its answers, since messages get lost. */
+/**
+ * Sends TimeoutNow once the target has the whole log. Repeated on each of its responses, because messages can be lost.
+ */
 export function completeTransfer(state: RaftState, leader: Leader, member: MemberId, out: Output): void {
   if (leader.transfer?.to !== member) return;
   if (leader.progress.get(member)?.match !== lastIndex(state.log)) return;
@@ -31,7 +33,7 @@ export function tickTransfer(state: RaftState, leader: Leader, out: Output): voi
   leader.transfer = null;
 }
 
-/** The voter with the longest matching log that has not lost data; the last heard of among equals. */
+/** Returns the voter with the highest match index that needs no repair. The most recent contact breaks ties. */
 function furthest(state: RaftState, leader: Leader): MemberId | null {
   let best: { member: MemberId; match: number; heardAt: number } | null = null;
   for (const [member, { match, heardAt, healsAt }] of leader.progress) {

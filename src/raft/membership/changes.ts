@@ -1,7 +1,7 @@
-// Changes of the membership, on the leader (Raft paper, section 6; dissertation, chapter 4). Voters change by way of a
-// joint configuration, which the leader leaves by itself as soon as it is committed; learners come and go by one entry.
-// One change at a time, and none before the leader's own term has begun to commit: a configuration of an earlier term
-// could otherwise still win against the new one (the error of the first single-server algorithm).
+// Membership changes on the leader (Raft paper, section 6; dissertation, chapter 4). Voter changes use joint consensus,
+// which the leader leaves automatically. Learner changes take one entry. Only one change runs at a time, and only after
+// the leader has committed an entry in its term. Otherwise a configuration from an earlier term could override the new
+// one (the bug in the original single-server algorithm).
 import { assertNever } from "../../kernel/assert.ts";
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import { becomeFollower } from "../election/roles.ts";
@@ -18,7 +18,7 @@ import { current, isUnsettled } from "./configurations.ts";
 import { everyMember, isJoint, isVoter } from "./membership.ts";
 import { encodeMembershipEntry } from "./membership-entry.ts";
 
-/** Begins a change. What comes of it is told by `changed` of a later output. */
+/** Starts a change. A later output reports the result in `changed`. */
 export function onChangeMembership(state: RaftState, change: MembershipChange, out: Output): ChangeOutcome {
   const leader = state.role;
   if (leader.kind !== "leader") return { ok: false, reason: "not-leader" };
@@ -31,9 +31,9 @@ export function onChangeMembership(state: RaftState, change: MembershipChange, o
 }
 
 /**
- * What a leader does about the membership as time passes: leaves a joint configuration that is committed (its own or one
- * that it inherited), lets go those that were removed, and goes itself when it was removed. Only at ticks, because the
- * driver has promised indexes to proposals that gather between inputs.
+ * Advances a membership change: leaves a committed joint configuration (even an inherited one), drops removed members,
+ * and steps down if the leader was removed. Runs only on ticks, because the driver assigns indexes to batched proposals
+ * between inputs.
  */
 export function tickMembership(state: RaftState, leader: Leader, out: Output): void {
   releaseLeavers(state, leader);
@@ -43,7 +43,7 @@ export function tickMembership(state: RaftState, leader: Leader, out: Output): v
   else if (!isVoter(membership, state.self) && leader.transfer === null) retire(state, leader, out);
 }
 
-/** The membership that an accepted change leads to next, or why it is not accepted. */
+/** Returns the next membership, or the reason for rejecting the change. */
 function membershipAfter(
   state: RaftState,
   leader: Leader,
@@ -67,7 +67,7 @@ function membershipAfter(
       if (!known) return "unknown-member";
       if (learners.includes(id)) return leaveJoint({ ...membership, learners: without(learners, id) });
       if (voters.length === 1) return "last-voter";
-      // Without this one, the votes of those that are still healing might be needed, and they have none.
+      // The removal could make the quorum depend on voters that are still repairing their logs.
       if (without(voters, id).some((voter) => isHealing(leader, voter))) return "busy";
       return { ...membership, voters: without(voters, id), outgoing: voters };
     default:
@@ -80,8 +80,8 @@ function isHealing(leader: Leader, member: MemberId): boolean {
 }
 
 /**
- * A new voter that lags would make a quorum wait for it: what it lacks must fit in one message. And it must hold the entry
- * that added it: what was acknowledged before may come from a removed member of this name, whose disk is gone.
+ * A lagging voter would stall the quorum, so its missing entries must fit in one message. It must also have the entry
+ * that added it: earlier acknowledgments may come from a removed member with the same name.
  */
 function isCaughtUp(state: RaftState, leader: Leader, id: MemberId): boolean {
   const progress = leader.progress.get(id);
@@ -95,7 +95,7 @@ function isCaughtUp(state: RaftState, leader: Leader, id: MemberId): boolean {
   return totalBytes(lacking) <= state.tuning.messageBytesMax;
 }
 
-/** The configuration after a joint one, without the contacts of those who do not belong to it. */
+/** Returns the final configuration, without the contacts of removed members. */
 function leaveJoint(membership: Membership): Membership {
   const next: Membership = { ...membership, outgoing: [], contacts: {} };
   const contacts: Record<string, Contact> = {};
@@ -106,7 +106,7 @@ function leaveJoint(membership: Membership): Membership {
   return { ...next, contacts };
 }
 
-/** Who joins is told by the log alone where the others are. */
+/** Adds the configured addresses, because a joining member learns them only from the log. */
 function withContacts(state: RaftState, next: Membership): Membership {
   const told = everyMember(next).flatMap((member) => {
     const contact = next.contacts[member] ?? state.contacts[member];
@@ -126,11 +126,11 @@ function appendMembership(state: RaftState, leader: Leader, next: Membership, ou
   });
   followMembership(state, leader);
   broadcastAppends(state, leader, out);
-  // Those that waited for a member that counts no more might wait for ever: nobody may be left to answer a heartbeat.
+  // Recheck pending reads: they may have been waiting for a removed member, and no further response may arrive.
   answerReads(state, leader, out);
 }
 
-/** Begins to replicate to new members. Those that were removed are kept until they have heard of it. */
+/** Starts replicating to new members. Removed members are tracked until they have learned of their removal. */
 function followMembership(state: RaftState, leader: Leader): void {
   const members = everyMember(state.membership);
   const next = asIndex(lastIndex(state.log) + 1);
@@ -145,7 +145,10 @@ function followMembership(state: RaftState, leader: Leader): void {
   }
 }
 
-/** A removed member that knows it is one keeps quiet; so once its removal is committed, it is told so for a while. */
+/**
+ * Stops replicating to removed members some time after the removal commits. Once they know of it, they stop
+ * campaigning.
+ */
 function releaseLeavers(state: RaftState, leader: Leader): void {
   for (const [member, progress] of leader.progress) {
     if (progress.leavingSince === null) continue;
@@ -154,7 +157,7 @@ function releaseLeavers(state: RaftState, leader: Leader): void {
   }
 }
 
-/** The leader is not in the new configuration, which is committed: it hands over, and leads no more either way. */
+/** The leader's removal is committed. It tries to transfer leadership once, and steps down if that fails. */
 function retire(state: RaftState, leader: Leader, out: Output): void {
   if (!leader.retiring) {
     leader.retiring = true;

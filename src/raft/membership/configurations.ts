@@ -1,29 +1,29 @@
-// Which membership is in force, and which one was at every index that is retained. A membership takes effect when its
-// entry is appended, committed or not (Raft paper, section 6), and falls back when that entry is truncated. A snapshot
-// carries the membership at its own index, never simply the newest one.
+// The history of configurations in the retained log. A configuration takes effect when its entry is appended (Raft
+// paper, section 6), and reverts if the entry is truncated. A snapshot stores the configuration at its own index, which
+// may not be the newest.
 import { assert, present } from "../../kernel/assert.ts";
 import type { LogIndex } from "../../kernel/ids.ts";
 import type { RaftState } from "../state.ts";
 import { type Entry, isMembershipEntry, type Membership } from "../types.ts";
 import { type Configuration, configurationsIn } from "./membership-entry.ts";
 
-/** The configuration in force. */
+/** The current configuration. */
 export function current(state: RaftState): Configuration {
-  return present(state.configurations.at(-1), "there is always a configuration");
+  return present(state.configurations.at(-1), "the configuration history must not be empty");
 }
 
-/** True while the newest change of membership is not known to be committed. */
+/** True while the newest configuration is not known to be committed. */
 export function isUnsettled(state: RaftState): boolean {
   return current(state).index > state.commit;
 }
 
-/** The membership in force at an index from the base of the retained log on. */
+/** Returns the membership at an index, which must not precede the base of the retained log. */
 export function membershipAt(state: RaftState, index: LogIndex): Membership {
   const found = state.configurations.findLast((configuration) => configuration.index <= index);
-  return present(found, "the membership of a retained index is known", { index }).membership;
+  return present(found, "no membership is known for this index", { index }).membership;
 }
 
-/** The one before the newest, if it is still known. */
+/** Returns the previous membership, if it is still retained. */
 export function previousMembership(state: RaftState): Membership | null {
   return state.configurations.at(-2)?.membership ?? null;
 }
@@ -49,7 +49,7 @@ export function noteCompacted(state: RaftState, base: LogIndex): void {
 }
 
 export function replaceHistory(state: RaftState, configurations: readonly Configuration[]): void {
-  assert(configurations.length > 0, "a member always has a configuration");
+  assert(configurations.length > 0, "the configuration history must not be empty");
   state.configurations = configurations;
   state.membership = current(state).membership;
 }

@@ -1,5 +1,5 @@
-// What an operator is told when a member meets one of another group: which two, and what to do about it. Only he knows
-// which of them went astray, and whether there was a recovery.
+// The error message for a peer from a different Raft group. It covers both possible causes, because only the operator
+// knows whether there was a disaster recovery.
 import type { GroupId, MemberId } from "../../kernel/ids.ts";
 
 export interface ForeignMember {
@@ -9,7 +9,7 @@ export interface ForeignMember {
   readonly ours: GroupId;
 }
 
-/** @param isMember the one that was met is a member here, by its name */
+/** @param isMember true if the peer's name is in the local membership */
 export function foreignReason(
   self: MemberId,
   { member, address, theirs, ours }: ForeignMember,
@@ -18,14 +18,14 @@ export function foreignReason(
   const remedy = "stop it, empty its data directory and start it with --join under a new name";
   if (isMember) {
     return (
-      `refused: the data directory of ${member} (${address}) belongs to another cluster, ${theirs}, than this one's, ${ours}. ` +
+      `refused: the data directory of ${member} (${address}) belongs to another cluster, ${theirs}; this cluster is ${ours}. ` +
       `If ${member} was started with an empty data directory and without --join: ${remedy}. ` +
-      `If that cluster was made by tepui recover: stop ${self} for good, for it was left behind`
+      `If that cluster was created by tepui recover: shut down ${self} permanently, because it belongs to the old cluster`
     );
   }
   return (
-    `refused: this data directory belongs to another cluster, ${ours}, than that of ${member} (${address}), ${theirs}. ` +
+    `refused: this data directory belongs to another cluster, ${ours}; ${member} (${address}) belongs to ${theirs}. ` +
     `If ${self} was started with an empty data directory and without --join: ${remedy}. ` +
-    `If this cluster was made by tepui recover: stop ${member} for good, for it was left behind`
+    `If this cluster was created by tepui recover: shut down ${member} permanently, because it belongs to the old cluster`
   );
 }

@@ -1,6 +1,5 @@
-// Which group of members a log belongs to. The id is drawn by the leader that founds the group, in its very first
-// entry, and every membership after it carries it on. Two members that both know theirs and differ do not talk to each
-// other: equal index and term mean equal entries only within one group.
+// The id of a Raft group. The first leader generates it in its first entry, and every later membership carries it.
+// Members with different ids refuse to talk to each other, because log matching holds only within one group.
 import { asId, type GroupId, type MemberId } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
 import type { Message } from "../messages.ts";
@@ -21,30 +20,29 @@ export function drawGroupId(random: Random): GroupId {
 }
 
 /**
- * The entry with which a leader starts its term: nothing, or the membership with an id, if it has none. Such a leader
- * founds the group, or is the first one of a group of old that finds its membership settled.
+ * Returns the payload of a leader's first entry: a no-op, or the membership with a new group id if it has none. The
+ * latter happens at bootstrap, and when upgrading a group that predates ids.
  */
 export function termStartPayload(state: RaftState): Uint8Array {
   const { membership, random } = state;
   if (membership.groupId !== undefined || isUnsettled(state)) return NO_PAYLOAD;
-  // Until the first change of members each process is told the addresses; from then on the log knows them.
+  // Addresses come from each process's flags until the first membership change, and from the log afterwards.
   const contacts = current(state).index === 0 ? {} : membership.contacts;
   return encodeMembershipEntry({ ...membership, contacts, groupId: drawGroupId(random) });
 }
 
 /**
- * The id that this member insists on; null while it has none that nobody can take back. One that is making up for lost
- * data does not know how far its log is behind: the log of a recovered group begins under the id of the one before. It
- * insists on what was noted beside the log.
+ * Returns the group id that this member enforces, or null until it has a final one. During log repair the id in the
+ * group file is used, because the log of a recovered group starts with the previous group's id.
  */
 export function groupIdOf(state: RaftState): GroupId | null {
   return (state.healing === null ? groupInLog(state) : null) ?? state.knownGroup;
 }
 
 /**
- * The id to be noted beside the log, for when that is lost: one that a majority holds. A founder's own might never come to
- * be known by anybody else. One that the log leaves behind, as that of a recovered group does, is noted no more, although
- * it is the newest that is known to be committed after a restart.
+ * Returns the id to store in the group file. It must be committed, since an uncommitted id may never reach another
+ * member. An id that a later entry replaces, as after a disaster recovery, is not stored, even if it is the newest one
+ * known to be committed.
  */
 export function groupToRemember(state: RaftState): GroupId | null {
   if (state.healing !== null) return null;
@@ -63,8 +61,8 @@ function groupInLog(state: RaftState): GroupId | null {
 }
 
 /**
- * A group of old may have drawn several ids that were never committed. All others are unique from the first: a group is
- * founded by all its members together (healing.ts), and recovered by one alone.
+ * An upgraded group may have generated several ids that never committed. Any other id is final once durable, because
+ * bootstrap needs all initial members (log-repair.ts) and disaster recovery starts from a single one.
  */
 function isForGood(state: RaftState, at: number): boolean {
   const { configurations, durability, commit, self } = state;
@@ -74,22 +72,22 @@ function isForGood(state: RaftState, at: number): boolean {
   return index === 1 || isAlone(membership, self) || before?.membership.groupId !== undefined;
 }
 
-/** True for a first start, or one after a loss of all data, that needs nobody's vote. */
+/** True for a sole voter with an empty log: a first start, or a start after losing all data. */
 export function foundsAlone(state: RaftState): boolean {
   return lastIndex(state.log) === 0 && isAlone(state.membership, state.self);
 }
 
 /**
- * True while this member has nothing and hears from somebody who belongs to a group, or knows that it has belonged to one
- * itself: then it neither founds one nor lets others.
+ * True if this member has an empty log but knows that a group exists, from a peer or from its group file. It must then
+ * neither bootstrap a group nor vote for one.
  */
 export function mayNotFound(state: RaftState): boolean {
   return lastIndex(state.log) === 0 && (state.foundedElsewhere !== null || state.knownGroup !== null);
 }
 
 /**
- * One that would found alone takes it for a sign as well that somebody leads or stands with a log: a group of old has no
- * id yet by which it could be known. It stays one when that leader's term is over.
+ * For a sole initial member, a message from a leader or candidate with a log also proves that a group exists, even a
+ * group that predates ids. This holds for messages from stale terms too.
  */
 export function noteSpeaker(state: RaftState, message: Message): void {
   if (foundsAlone(state) && hasEntries(message)) noteFounded(state, message.from);
@@ -111,8 +109,8 @@ function hasEntries(message: Message): boolean {
 }
 
 /**
- * @param by one that belongs to a group and is connected to this member; null: none is any more. Among several founders
- * that may be one whose disk has lost the group right after it was founded. One that founds alone knows better.
+ * @param by a connected member of an existing group, or null if none is connected any longer. Null lifts the block only
+ * if there are several initial members, because that peer may have lost its log right after bootstrap.
  */
 export function noteFounded(state: RaftState, by: MemberId | null): void {
   if (by !== null || !isAlone(state.membership, state.self)) state.foundedElsewhere = by;

@@ -1,5 +1,4 @@
-// A membership as bytes: the payload of the entry that changes it, the head of a snapshot, a field on the wire. What is
-// read is checked member by member, so that nobody's bytes become a membership that could not exist.
+// Encodes a membership for log entries, snapshot headers and the wire. Decoding validates every field.
 import { pack, unpack } from "msgpackr";
 import { assert, present } from "../../kernel/assert.ts";
 import { asId, compareText, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
@@ -26,27 +25,29 @@ export function encodeMembershipEntry(membership: Membership): Uint8Array {
   return payload;
 }
 
-/** @returns null if the payload is not a well-formed membership entry of a version known here */
+/** @returns null if the payload is malformed or has an unknown version */
 export function decodeMembershipEntry(payload: Uint8Array): Membership | null {
   if (payload[0] !== MEMBERSHIP_ENTRY_TAG || payload[1] !== VERSION) return null;
   return unpackMembership(payload.subarray(HEAD_BYTES));
 }
 
-/** The membership that an entry brings; null for every other entry. The entry was checked where it came in. */
+/** Returns null for other kinds of entry. The payload was validated on arrival. */
 function membershipOf(entry: Entry): Membership | null {
   if (!isMembershipEntry(entry)) return null;
-  return present(decodeMembershipEntry(entry.payload) ?? undefined, "a membership entry is well formed", {
+  return present(decodeMembershipEntry(entry.payload) ?? undefined, "malformed membership entry", {
     index: entry.index,
   });
 }
 
-/** In force from `index` on. The first one of a history is that of a snapshot, or of the process's configuration. */
+/**
+ * A membership that applies from `index` on. The first in a history comes from a snapshot or from the process's flags.
+ */
 export interface Configuration {
   readonly index: LogIndex;
   readonly membership: Membership;
 }
 
-/** Those of the entries that change the membership. */
+/** Returns the configurations contained in the entries. */
 export function configurationsIn(entries: readonly Entry[]): readonly Configuration[] {
   const found: Configuration[] = [];
   for (const entry of entries) {
@@ -61,20 +62,18 @@ export function isGroupId(value: unknown): value is GroupId {
   return typeof value === "string" && /^[0-9a-f]{32}$/.test(value);
 }
 
-/** Equal memberships give equal bytes. */
+/** The encoding is canonical: equal memberships give equal bytes. */
 export function packMembership(membership: Membership): Uint8Array {
   const { voters, outgoing, learners, groupId } = membership;
   const ids = Object.keys(membership.contacts).sort(compareText);
-  const contacts = ids.map(
-    (id) => [id, present(membership.contacts[id], "a contact that is there")] as const,
-  );
+  const contacts = ids.map((id) => [id, present(membership.contacts[id], "missing contact")] as const);
   const pairs = contacts.map(([id, { raftAddress, apiAddress }]) => [id, { raftAddress, apiAddress }]);
-  assert(ids.length <= CONTACTS_MAX, "contacts are those of members", { contacts: ids.length });
+  assert(ids.length <= CONTACTS_MAX, "too many contacts", { contacts: ids.length });
   const id = groupId === undefined ? {} : { groupId };
   return pack({ voters, outgoing, learners, contacts: Object.fromEntries(pairs), ...id });
 }
 
-/** @returns null if the bytes are not a membership; missing `contacts` (format of old) stand for none */
+/** @returns null if the bytes are not a valid membership. Older encodings have no `contacts`. */
 export function unpackMembership(bytes: Uint8Array): Membership | null {
   try {
     return asMembership(unpack(bytes));
@@ -112,7 +111,7 @@ function asMembers(value: unknown): readonly MemberId[] | null {
 function asContacts(value: unknown): Readonly<Record<string, Contact>> | null {
   if (!isRecord(value)) return null;
   const contacts: Record<string, Contact> = {};
-  // What could not be packed again must not come in.
+  // Reject a membership that could not be encoded again.
   if (Object.keys(value).length > CONTACTS_MAX) return null;
   for (const id of Object.keys(value).sort(compareText)) {
     const contact = value[id];

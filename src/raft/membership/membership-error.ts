@@ -1,4 +1,4 @@
-// Why a change of membership failed, for callers of the node.
+// The error with which `RaftNode.changeMembership` rejects.
 import type { MembershipRefusal } from "../types.ts";
 
 export class MembershipError extends Error {

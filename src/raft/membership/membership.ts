@@ -1,10 +1,10 @@
-// Quorum arithmetic over a membership, joint or not. No state of the protocol is known here.
+// Quorum calculations for simple and joint configurations.
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Contact, Membership } from "../types.ts";
 
 export type VoteResult = "won" | "lost" | "open";
 
-/** A plain configuration: every member votes. */
+/** A simple configuration in which every member votes. */
 export function votersOnly(
   voters: readonly MemberId[],
   contacts: Readonly<Record<string, Contact>> = {},
@@ -16,40 +16,40 @@ export function isVoter(membership: Membership, member: MemberId): boolean {
   return membership.voters.includes(member) || membership.outgoing.includes(member);
 }
 
-/** True between the two entries of a change of voters: decisions need both majorities. */
+/** True during joint consensus, when a quorum needs both majorities. */
 export function isJoint(membership: Membership): boolean {
   return membership.outgoing.length > 0;
 }
 
-/** True if the member decides alone. */
+/** True if the member is the only voter. */
 export function isAlone(membership: Membership, member: MemberId): boolean {
   return !isJoint(membership) && membership.voters.length === 1 && membership.voters[0] === member;
 }
 
-/** True if no change of voters is under way and the member is a voter: then a leader appends nothing by itself. */
+/** True if the member is a voter in a simple configuration. Such a leader appends no entries on its own. */
 export function isPlainFor(membership: Membership, member: MemberId): boolean {
   return !isJoint(membership) && membership.voters.includes(member);
 }
 
-/** Each voter once. */
+/** All voters, without duplicates. */
 export function everyVoter(membership: Membership): readonly MemberId[] {
   return [...new Set([...membership.voters, ...membership.outgoing])];
 }
 
-/** Each member once: voters, then those on their way out, then learners. */
+/** All members, without duplicates: voters, outgoing voters, then learners. */
 export function everyMember(membership: Membership): readonly MemberId[] {
   if (membership.outgoing.length === 0 && membership.learners.length === 0) return membership.voters;
   return [...new Set([...membership.voters, ...membership.outgoing, ...membership.learners])];
 }
 
-/** The highest value that a quorum has reached; `reached` is 0 for a member that has reached nothing. */
+/** Returns the highest value that a quorum has reached, such as a match index. */
 export function quorumValue(membership: Membership, reached: (member: MemberId) => number): number {
   const incoming = majorityValue(membership.voters, reached);
   if (membership.outgoing.length === 0) return incoming;
   return Math.min(incoming, majorityValue(membership.outgoing, reached));
 }
 
-/** The state of a vote; a member that is no voter counts for nothing, whatever it answered. */
+/** Tallies votes, ignoring non-voters. */
 export function voteResult(membership: Membership, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
   const incoming = majorityVote(membership.voters, votes);
   if (membership.outgoing.length === 0) return incoming;
@@ -59,8 +59,8 @@ export function voteResult(membership: Membership, votes: ReadonlyMap<MemberId, 
 }
 
 /**
- * The state of an election in which some members do not remember what they have promised (healing.ts). Their votes count
- * only if every single voter has granted: then nobody is left who could know better.
+ * Tallies an election with amnesiac voters, which may have forgotten earlier votes (log-repair.ts). Their votes count
+ * only if the election is unanimous.
  */
 export function electionResult(
   membership: Membership,
@@ -81,7 +81,7 @@ function majorityValue(voters: readonly MemberId[], reached: (member: MemberId) 
   return values[voters.length >> 1] ?? 0;
 }
 
-/** By insertion: they are few, and this is done for every message that a leader receives. */
+/** Insertion sort, because the list is short and is sorted for every message that a leader receives. */
 function sortDescending(values: number[]): void {
   for (let i = 1; i < values.length; i++) {
     const value = values[i] as number;

@@ -1,4 +1,4 @@
-// The caller's side of a change of membership: at most one at a time, settled by what the core says of it.
+// Tracks the promise of the one membership change that may be in progress.
 
 import type { ChangeOutcome } from "../io.ts";
 import type { Membership, MembershipChange, MembershipRefusal } from "../types.ts";
@@ -7,7 +7,7 @@ import { MembershipError } from "./membership-error.ts";
 interface PendingChange {
   readonly resolve: (membership: Membership) => void;
   readonly reject: (error: MembershipError) => void;
-  /** The core has accepted it. Leaders write memberships of their own as well. */
+  /** The core has accepted this change. Distinguishes it from memberships that the leader appends on its own. */
   begun: boolean;
 }
 
@@ -15,7 +15,7 @@ export class PendingMembershipChange {
   private readonly hand: (change: MembershipChange) => void;
   private pending: PendingChange | null = null;
 
-  /** @param hand gives a change to the core, which answers before it returns */
+  /** @param submit passes a change to the core, which responds synchronously */
   constructor(hand: (change: MembershipChange) => void) {
     this.hand = hand;
   }
@@ -24,14 +24,14 @@ export class PendingMembershipChange {
     if (this.pending !== null) return Promise.reject(new MembershipError("busy"));
     return new Promise((resolve, reject) => {
       this.pending = { resolve, reject, begun: false };
-      // Not within a step of the core, nor before the proposals of this turn.
+      // Defer, so that this runs outside a core step and after this tick's proposals.
       void Promise.resolve().then(() => {
         if (this.pending !== null) this.hand(change);
       });
     });
   }
 
-  /** The core's answer: whether the change has begun. */
+  /** Handles the core's acceptance or rejection of the change. */
   answer(outcome: ChangeOutcome): void {
     if (!outcome.ok) this.fail(outcome.reason);
     else if (this.pending !== null) this.pending.begun = true;

@@ -1,6 +1,5 @@
-// Feeds the state machine: committed entries in order, each once, and snapshots in between. A restore takes time;
-// entries that are committed meanwhile wait for it. What comes in great numbers at once, as after a start, is handed on
-// in slices: between them this member hears its peers and answers them.
+// Applies committed entries to the state machine, in order and exactly once. Entries wait while a snapshot is restored.
+// A large backlog is applied in slices, so that the node keeps responding to its peers.
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
@@ -12,13 +11,13 @@ export interface ApplierOptions {
   readonly clock: Clock;
   apply(entries: readonly Entry[]): void;
   onApplied(): void;
-  /** Told of what `apply` threw in a slice of its own. */
+  /** Receives an error that `apply` threw in a deferred slice. */
   onFailure(error: unknown): void;
 }
 
 export class Applier {
   private readonly options: ApplierOptions;
-  /** Not yet taken by the state machine; of the first, those before `at` are. */
+  /** Batches that are not applied yet. `offset` is the position in the first batch. */
   private waiting: (readonly Entry[])[] = [];
   private at = 0;
   private restoring = 0;
@@ -31,7 +30,7 @@ export class Applier {
     this.options = options;
   }
 
-  /** The last entry that the state machine has taken. */
+  /** The index of the last applied entry. */
   applied(): LogIndex {
     return this.appliedIndex;
   }
@@ -41,13 +40,13 @@ export class Applier {
     if (this.restoring === 0 && this.nextSlice === null && !this.isDelivering) this.deliver();
   }
 
-  /** From now on entries wait; those that wait already are covered by the snapshot. */
+  /** Pauses applying and drops the queued entries, which the snapshot covers. */
   beginRestore(): void {
     this.restoring++;
     this.forget();
   }
 
-  /** @param meta of what was restored: it may be newer than what was to be, and cover entries that wait */
+  /** @param meta the restored snapshot, which may be newer than requested and cover queued entries */
   endRestore(meta: SnapshotMeta): void {
     this.restoring--;
     this.appliedIndex = meta.index;
@@ -58,7 +57,7 @@ export class Applier {
     this.deliver();
   }
 
-  /** Hands on nothing more. */
+  /** Drops the queued entries. */
   stop(): void {
     this.forget();
   }
@@ -79,7 +78,7 @@ export class Applier {
     }
   }
 
-  /** The rest has a turn of its own. */
+  /** Applies one slice and defers the rest to a later tick. */
   private deliverSlice(): void {
     const { clock, apply, onApplied } = this.options;
     const startedMs = clock.monotonicMs();
@@ -89,7 +88,7 @@ export class Applier {
         return;
       }
       const some = this.take(APPLY_ENTRIES_MAX - count);
-      assert(some[0]?.index === this.appliedIndex + 1, "entries are applied in order, each once", {
+      assert(some[0]?.index === this.appliedIndex + 1, "entries must be applied in order, exactly once", {
         first: some[0]?.index,
         applied: this.appliedIndex,
       });
@@ -111,7 +110,7 @@ export class Applier {
     });
   }
 
-  /** The next entries, as many as one call takes: at least one. */
+  /** Removes and returns the next batch, which has at least one entry. */
   private take(countMax: number): readonly Entry[] {
     const [first = []] = this.waiting;
     let end = this.at;

@@ -1,9 +1,9 @@
-// Proposals and reads of one turn of the event loop go to the core together: one append per follower, one write, one
-// round of heartbeats for all of them.
+// Batches the proposals and reads of one event-loop tick, so that they share one append per follower, one write and one
+// heartbeat round.
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import { ENTRY_MEMORY_BYTES, GATHERED_READS_MAX, PROPOSAL_ROUNDS_MAX } from "../limits.ts";
 
-/** Payloads that were accepted and promised an index, and that the core has not seen yet. */
+/** Holds accepted payloads that have an index but have not been passed to the core yet. */
 export class ProposalGatherer {
   private payloads: Uint8Array[] = [];
   private bytes = 0;
@@ -11,7 +11,10 @@ export class ProposalGatherer {
   private readonly hand: (payloads: readonly Uint8Array[]) => void;
   private readonly roundsUnderWay: () => number;
 
-  /** @param hand gives payloads to the core @param roundsUnderWay writes of the core that are not durable yet */
+  /**
+   * @param submit passes payloads to the core
+   * @param pendingWrites returns the number of writes that are not durable yet
+   */
   constructor(hand: (payloads: readonly Uint8Array[]) => void, roundsUnderWay: () => number) {
     this.hand = hand;
     this.roundsUnderWay = roundsUnderWay;
@@ -21,7 +24,10 @@ export class ProposalGatherer {
     return this.bytes;
   }
 
-  /** @param last the last index of the core's log @returns the index that the payload will have */
+  /**
+   * @param last the last index of the core's log
+   * @returns the index that the payload will have
+   */
   add(payload: Uint8Array, last: LogIndex): LogIndex {
     this.payloads.push(payload);
     this.bytes += payload.length + ENTRY_MEMORY_BYTES;
@@ -35,7 +41,7 @@ export class ProposalGatherer {
     return asIndex(last + this.payloads.length);
   }
 
-  /** Hands over what has gathered, unless so many rounds are under way that the next one had better be larger. */
+  /** Submits the batch. With too many pending writes it keeps growing instead, unless `force` is set. */
   flush(force = false): void {
     if (this.payloads.length === 0) return;
     if (!force && this.roundsUnderWay() >= PROPOSAL_ROUNDS_MAX) return;
@@ -44,7 +50,7 @@ export class ProposalGatherer {
     this.hand(payloads);
   }
 
-  /** Leadership is lost, and with it what was promised. */
+  /** Drops the batch after leadership is lost. */
   clear(): void {
     this.payloads = [];
     this.bytes = 0;
@@ -66,7 +72,7 @@ interface PendingRead {
   readonly reject: (error: ReadIndexError) => void;
 }
 
-/** Reads wait here for their turn, then for their round, then until their index is applied. */
+/** A read waits to be submitted, then for its heartbeat round, then for its index to be applied. */
 export class ReadGatherer {
   private readonly hand: (ids: readonly number[]) => void;
   private readonly appliedIndex: () => LogIndex;
@@ -93,7 +99,7 @@ export class ReadGatherer {
     });
   }
 
-  /** The core's answer to one read. */
+  /** Handles the core's result for one read. */
   settle(
     id: number,
     outcome: { ok: true; index: LogIndex } | { ok: false; reason: ReadIndexError["reason"] },
@@ -108,7 +114,7 @@ export class ReadGatherer {
     this.release();
   }
 
-  /** Lets go the confirmed reads whose index is applied. */
+  /** Resolves the confirmed reads whose index is applied. */
   release(): void {
     if (this.confirmed.length === 0) return;
     const applied = this.appliedIndex();
@@ -117,7 +123,7 @@ export class ReadGatherer {
     for (const { index, read } of ready) read.resolve(index);
   }
 
-  /** Fails all that is left. */
+  /** Rejects all pending reads. */
   stop(): void {
     const left = [...this.reads.values(), ...this.confirmed.map(({ read }) => read)];
     this.reads.clear();

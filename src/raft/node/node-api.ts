@@ -1,4 +1,4 @@
-// What the driver offers and what it asks for: the types between this room and its users.
+// The public types of a Raft node.
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import type { Clock, Network, Random, Tracer } from "../../kernel/ports.ts";
 import type { RaftTuning } from "../limits.ts";
@@ -12,21 +12,23 @@ export interface RoleStatus {
   readonly role: "follower" | "precandidate" | "candidate" | "leader";
   readonly term: Term;
   readonly leader: MemberId | null;
-  /** This member leads, and all that earlier leaders committed is applied here (its own no-op among it). */
+  /** True if this member is the leader and has applied all entries up to its own no-op. */
   readonly ready: boolean;
 }
 
-/** What is replicated. Its methods must not throw: an exception ends the node. */
+/** The replicated state machine. An exception from any method stops the node. */
 export interface StateMachine {
-  /** Committed entries in order, each once per start; no-ops are among them with an empty payload (`isNoOp`), like Raft's
-   * other entries (`isOwn`), for which the state machine has no use. */
+  /**
+   * Receives committed entries in order, once per process. They include Raft's internal entries (`isInternalEntry`),
+   * which should be skipped.
+   */
   applyCommitted(entries: readonly Entry[]): void;
   /**
-   * The state is to be replaced by this snapshot: at the start one from disk, later one from the leader. Entries that
-   * follow wait until the promise settles. The pieces can be read during the call only.
+   * Replaces the state with a snapshot: from disk at startup, or from the leader later. Subsequent entries wait until
+   * the promise settles. The chunks are readable only until then.
    */
   restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Called before the entries that the change brings are applied. */
+  /** Called before any entries committed in the same step are applied. */
   onRoleChange(status: RoleStatus): void;
 }
 
@@ -34,7 +36,7 @@ export type ProposeResult =
   | { readonly ok: true; readonly index: LogIndex; readonly term: Term }
   | {
       readonly ok: false;
-      /** "overloaded" also while leadership is being handed over: the caller may try again. */
+      /** "overloaded" is also returned during a leadership transfer, and can be retried. */
       readonly reason: "not-leader" | "overloaded" | "stopped";
       readonly leader: MemberId | null;
     };
@@ -42,16 +44,16 @@ export type ProposeResult =
 export interface RaftNodeOptions {
   readonly self: MemberId;
   /**
-   * The members and where they are dialled. All founders for a founder; a member that joins an existing cluster is not
-   * among them (they may be empty) and learns from the leader who belongs to it. A membership on disk wins over this.
+   * The initial members and their addresses. A joining member is not listed (the list may be empty) and learns the
+   * membership from the leader. A membership on disk takes precedence.
    */
   readonly members: readonly PeerAddress[];
-  /** Where the others dial this member; needed if it is not among `members`. */
+  /** The advertised address. Required if this member is not in `members`. */
   readonly address?: string;
-  /** Where to listen if it is not this member's address. */
+  /** The listen address, if it differs from the advertised one. */
   readonly listenAddress?: string;
   readonly clusterName: string;
-  /** Of the payloads, the newest format that this member reads: a number for its user, opaque here. Left out: 3. */
+  /** The newest payload format that this member can read. Opaque to Raft. Defaults to 3. */
   readonly format?: number;
   readonly recovered: Recovered;
   readonly clock: Clock;
@@ -61,44 +63,48 @@ export interface RaftNodeOptions {
   readonly stateMachine: StateMachine;
   readonly tracer: Tracer;
   readonly tuning?: Partial<RaftTuning>;
-  /** Storage failed or the impossible happened; the node has stopped dead and the process should end. */
+  /** Storage failed or an invariant was violated. The node has stopped and the process should exit. */
   onFatal(reason: string, cause: unknown): void;
 }
 
 export interface RaftNode {
-  /** Restores the state machine from the snapshot on disk, listens, and takes part. */
+  /** Restores the snapshot on disk, starts listening and joins the group. */
   start(): Promise<void>;
   /**
-   * Offers an entry, 1 to ENTRY_BYTES_MAX bytes. An accepted one is committed at that index in that term or never;
-   * never, if `onRoleChange` says before it is applied that this member leads that term no more.
+   * Proposes an entry of 1 to ENTRY_BYTES_MAX bytes. An accepted entry commits at the returned index and term or not at
+   * all. It may be lost if `onRoleChange` reports the end of that leadership before the entry is applied.
    */
   propose(payload: Uint8Array): ProposeResult;
   /** Whether `propose` would accept an entry now. */
   acceptsProposals(): boolean;
-  /** Resolves once this member is known to lead and has applied all that was committed at the call (linearizable
-   * reads). Rejects with a ReadIndexError. */
+  /**
+   * For linearizable reads. Resolves once leadership is confirmed and all entries committed before the call are
+   * applied. Rejects with ReadIndexError.
+   */
   readIndex(): Promise<LogIndex>;
   /**
-   * Persists the state machine's state as of this committed index, then forgets the log before it, except for a window
-   * (`trailingEntriesMax`, `trailingBytesMax`) for slow followers. Does nothing if there is a newer
-   * snapshot, or while a member that joins does not know the members as of that index.
+   * Saves a snapshot at a committed index and compacts the log, retaining a window for slow followers
+   * (`trailingEntriesMax`, `trailingBytesMax`). Does nothing if there is a newer snapshot, or if a joining member does
+   * not know the membership at that index.
    */
   saveSnapshot(
     index: LogIndex,
     data: Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<void>;
-  /** The committed entries from this index on. Retained is everything after the newest snapshot, and a window before. */
+  /**
+   * Returns the retained committed entries from this index: all after the newest snapshot, plus the trailing window.
+   */
   readCommitted(from: LogIndex): readonly Entry[];
-  /** The newest snapshot and its bytes; the bytes must be read before the promise of `use` settles. */
+  /** Passes the newest snapshot to `use`. The chunks are readable until its promise settles. */
   readSnapshot(use: (meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void>;
-  /** Hands leadership to the member, or to the one that is furthest. Nothing happens on a member that does not lead. */
+  /** Transfers leadership to the given member, or to the most up-to-date one. Ignored by non-leaders. */
   transferLeadership(to?: MemberId): void;
   /**
-   * Adds, promotes or removes one member; one change at a time. Resolves with the membership once it is committed (after
-   * the joint one, if voters change); rejects with MembershipError. After "lost-leadership" the change may still happen.
+   * Adds, promotes or removes one member. Resolves with the final membership once it commits, or rejects with
+   * MembershipError. After "lost-leadership" the change may still commit.
    */
   changeMembership(change: MembershipChange): Promise<Membership>;
   status(): RaftStatus;
-  /** Hands over leadership if it can, then ends; writes under way are waited for. */
+  /** Transfers leadership if possible, then stops and waits for pending writes. */
   stop(): Promise<void>;
 }

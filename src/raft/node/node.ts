@@ -1,5 +1,5 @@
-// The driver: owns the core, feeds it what comes from clock, network, storage and callers, and carries out its effects
-// in the order that io.ts demands. One input is processed at a time; effects that cause inputs queue them.
+// The driver: feeds the core with inputs from the clock, network, storage and API, and executes its effects in the
+// order that io.ts specifies. Inputs are processed one at a time, and inputs caused by effects are queued.
 import { assert, present } from "../../kernel/assert.ts";
 import { asIndex, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
@@ -41,7 +41,7 @@ export function createRaftNode(options: RaftNodeOptions): RaftNode {
   assert(members.length <= MEMBERS_MAX, "too many members", { members: members.length });
   assert(
     address !== undefined || members.some(({ id }) => id === self),
-    "a node that is none of the members knows its address",
+    "a node that is not an initial member needs an address",
   );
   return new Node(options);
 }
@@ -62,10 +62,10 @@ class Node implements RaftNode {
   private inputs: Input[] = [];
   private busy = false;
   private ready = false;
-  /** The group that is noted beside the log, or is about to be. */
+  /** The group id that is written or being written to the group file. */
   private remembered: GroupId | null;
   private onHandedOver: () => void = () => undefined;
-  /** Runs while this member only says why it ends. */
+  /** Set while this member delays its exit after a history conflict. */
   private ending: Timer | null = null;
 
   constructor(options: RaftNodeOptions) {
@@ -125,7 +125,7 @@ class Node implements RaftNode {
   }
 
   async start(): Promise<void> {
-    assert(this.phase === "new", "a node starts once");
+    assert(this.phase === "new", "the node has already been started");
     this.phase = "running";
     const { snapshot } = this.core;
     if (snapshot !== null) {
@@ -142,7 +142,7 @@ class Node implements RaftNode {
   propose(payload: Uint8Array): ProposeResult {
     assert(
       payload.length > 0 && payload.length <= ENTRY_BYTES_MAX,
-      "an entry has 1 to ENTRY_BYTES_MAX bytes",
+      "an entry must have 1 to ENTRY_BYTES_MAX bytes",
       {
         bytes: payload.length,
       },
@@ -168,11 +168,13 @@ class Node implements RaftNode {
   }
 
   saveSnapshot(index: LogIndex, data: SnapshotData): Promise<void> {
-    assert(index > 0 && index <= this.core.commit, "a snapshot covers committed entries", { index });
+    assert(index > 0 && index <= this.core.commit, "a snapshot must be at a committed index", { index });
     if (this.phase !== "running" || index <= (this.core.snapshot?.index ?? 0)) return Promise.resolve();
-    const term = present(termAt(this.core.log, index), "the entry of a snapshot is retained", { index });
+    const term = present(termAt(this.core.log, index), "the snapshot's entry is no longer in the log", {
+      index,
+    });
     const membership = membershipAt(this.core, index);
-    // Who joins may not have heard yet who the members were at that index, and could not start from such a snapshot.
+    // A joining member may not know the membership at that index yet, and could not restart from such a snapshot.
     if (membership.voters.length === 0) return Promise.resolve();
     const meta: SnapshotMeta = { index, term, membership };
     return this.lane.save(meta, data, () => this.compact(index));
@@ -220,7 +222,7 @@ class Node implements RaftNode {
       quiet: () => quietTicks(this.core),
       onQuiet: (count) => passQuietTicks(this.core, count),
       onTick: () => {
-        // A leader may append a membership of its own, which must not take an index that was promised.
+        // The leader may append a membership entry, which must not take an index already assigned to a proposal.
         if (!isPlainFor(this.core.membership, this.options.self)) this.proposals.flush(true);
         this.feed({ kind: "tick" });
       },
@@ -261,7 +263,7 @@ class Node implements RaftNode {
     });
   }
 
-  /** As this process was told. */
+  /** Returns the address from the options, ignoring the log. */
   private addressOf(member: MemberId): string | undefined {
     const { self, members, address } = this.options;
     const configured = members.find(({ id }) => id === member)?.address;
@@ -288,8 +290,8 @@ class Node implements RaftNode {
 
   private perform(out: Output): void {
     for (const { level, event, facts } of out.trace) this.options.tracer[level](event, facts);
-    // What was promised an index must get it: the gatherer holds nothing that the core could refuse.
-    assert(out.proposal?.ok !== false, "a gathered proposal was refused");
+    // Batched proposals already have their indexes, so the core must accept them.
+    assert(out.proposal?.ok !== false, "the core rejected a batched proposal");
     if (out.write !== null) this.writes.issue(out.write);
     if (out.membership !== null) this.peers.update(this.addresses(out.membership));
     this.peers.joinGroup(groupIdOf(this.core));
@@ -308,7 +310,9 @@ class Node implements RaftNode {
     for (const read of out.reads) this.reads.settle(read.id, read);
   }
 
-  /** A leader commits nothing more. Whoever refuses its entries goes on refusing for a moment, so that it hears of it. */
+  /**
+   * A leader stops immediately. A follower keeps objecting for a short time, so that the leader learns of the conflict.
+   */
   private endOver(conflict: HistoryConflict): void {
     if (this.core.role.kind === "leader") throw conflict;
     if (this.ending !== null) return;
@@ -350,7 +354,7 @@ class Node implements RaftNode {
     return { ...this.roleStatus(), lastIndex: lastIndex(this.core.log), commit: this.core.commit };
   }
 
-  /** A crash between a received snapshot and the reset of the log leaves a log that does not go on after it. */
+  /** A crash between receiving a snapshot and resetting the log leaves a log that does not continue the snapshot. */
   private async mendLog(snapshot: SnapshotMeta): Promise<void> {
     const { entries } = this.options.recovered;
     if (entries.length > 0 && continuesSnapshot(snapshot, entries)) return;
@@ -364,7 +368,7 @@ class Node implements RaftNode {
   private restore(meta: SnapshotMeta): Promise<void> {
     this.applier.beginRestore();
     return this.lane.run(async () => {
-      // A newer one may have been received before this turn of the lane; its bytes are the ones that can be read.
+      // A newer snapshot may have arrived while this task was queued, and only that one is readable.
       const newest = this.options.storage.snapshot() ?? meta;
       await this.options.stateMachine.restore(newest, this.lane.read());
       if (!this.isStopped()) this.applier.endRestore(newest);
@@ -383,13 +387,16 @@ class Node implements RaftNode {
     this.writes.compact(upTo);
   }
 
-  /** What was promised an index goes first: a leader that hands over accepts nothing more. */
+  /** Flushes batched proposals first, because the core rejects them during a transfer. */
   private beginTransfer(to: MemberId | null): void {
     this.proposals.flush(true);
     this.feed({ kind: "transfer", to });
   }
 
-  /** Waits until another member leads (our vote may be needed), but no longer than the shortest election timeout. */
+  /**
+   * Transfers leadership and waits for the new leader, which may need this member's vote. Gives up after the minimum
+   * election timeout.
+   */
   private async handOver(): Promise<void> {
     await Promise.resolve();
     this.beginTransfer(null);
@@ -429,7 +436,7 @@ class Node implements RaftNode {
   }
 }
 
-/** What holds until log or snapshot say otherwise. */
+/** The membership that applies until the log or a snapshot provides one. */
 function configuredMembership(members: readonly PeerAddress[]): Membership {
   const contacts = members.map(({ id, address, apiAddress }) => [
     id,

@@ -1,5 +1,5 @@
-// Ticks at which nothing can happen. The driver passes over them at once, so that a member that waits sleeps until the
-// tick that matters: the end of its election timeout, or its next heartbeat.
+// Computes how many ticks are idle, so that the driver can sleep until the next election timeout or heartbeat instead
+// of waking on every tick.
 import { assert } from "../../kernel/assert.ts";
 import { mayStand } from "../election/election.ts";
 import { isPlainFor, quorumValue } from "../membership/membership.ts";
@@ -7,8 +7,8 @@ import { ticksUntilNote } from "../replication/committing.ts";
 import type { Leader, RaftState } from "../state.ts";
 
 /**
- * How many ticks from now on would change nothing but the count of ticks and send nothing, if no other input comes
- * between. Never more than the longest election timeout.
+ * Returns the number of upcoming ticks that would only advance the counters, assuming no other input. Never more than
+ * the maximum election timeout.
  */
 export function quietTicks(state: RaftState): number {
   return Math.max(0, Math.min(quietTicksOfRole(state), ticksUntilNote(state) - 1));
@@ -18,20 +18,23 @@ function quietTicksOfRole(state: RaftState): number {
   const { role, tuning } = state;
   if (role.kind === "leader") return Math.max(0, quietTicksOfLeader(state, role));
   if (!mayStand(state)) return tuning.electionMaxTicks;
-  // A candidate asks again and again, and one whose own vote is not durable waits beyond its timeout.
+  // Candidates resend their requests, and may wait past the timeout for their own vote to become durable.
   if (role.kind !== "follower") return 0;
   return Math.max(0, Math.min(state.timeout + state.patience - state.elapsed - 1, tuning.electionMaxTicks));
 }
 
-/** What so many ticks would do. @param count at most `quietTicks` */
+/**
+ * Has the same effect as `count` ticks.
+ * @param count at most `idleTicks`
+ */
 export function passQuietTicks(state: RaftState, count: number): void {
-  assert(count <= quietTicks(state), "only ticks at which nothing happens are passed over", { count });
+  assert(count <= quietTicks(state), "only idle ticks may be skipped", { count });
   state.now += count;
   if (state.role.kind === "leader") state.role.heartbeatElapsed += count;
   else if (mayStand(state)) state.elapsed += count;
 }
 
-/** As `tickLeader` goes: step down, hand over, tell of commits, heartbeats, changes of membership. */
+/** Mirrors `tickLeader`: stepping down, transfers, commit notifications, heartbeats and membership changes. */
 function quietTicksOfLeader(state: RaftState, leader: Leader): number {
   const { membership, tuning, durability, now, patience } = state;
   if (leader.transfer !== null || !isPlainFor(membership, state.self)) return 0;

@@ -1,4 +1,4 @@
-// What an operator sees of a member.
+// A Raft member's status, as shown to operators.
 import type { GroupId, LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import { groupIdOf } from "../membership/group-id.ts";
 import { lastIndex } from "../replication/entry-log.ts";
@@ -7,16 +7,16 @@ import { knownLeader, type RaftState } from "../state.ts";
 import type { Membership } from "../types.ts";
 
 const RECOVERY =
-  "If nobody leads although all masters are up, stop them and compare their data directories with tepui recover --compare";
+  "If there is no leader although all masters are up, stop them and compare their data directories with tepui recover --compare";
 
 export interface FollowerStatus {
   readonly id: MemberId;
   readonly match: LogIndex;
   readonly next: LogIndex;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Ticks since its last word. */
+  /** Ticks since its last message. */
   readonly silentTicks: number;
-  /** It has lost data and has not been given all of it back. */
+  /** It has lost data and its log is not fully repaired yet. */
   readonly healing: boolean;
 }
 
@@ -28,24 +28,24 @@ export interface RaftStatus {
   readonly ready: boolean;
   readonly commit: LogIndex;
   readonly applied: LogIndex;
-  /** The last index in memory, and the last that is durable here. */
+  /** The last index in memory, and the last durable one. */
   readonly last: LogIndex;
   readonly durable: LogIndex;
   /** The index that the newest snapshot covers; 0 if there is none. */
   readonly snapshot: LogIndex | 0;
   readonly membership: Membership;
-  /** Of the group that this member belongs to; null while it does not know. */
+  /** The Raft group id, or null if it is not known yet. */
   readonly groupId: GroupId | null;
   /**
-   * The lowest format that all members, voters and learners, have said to read, as far as this one has heard. Who says
-   * none, or has not been heard of since this process began, counts as 3.
+   * The newest payload format that all voters and learners can read. A member that has announced none since this
+   * process started counts as 3.
    */
   readonly commonFormat: number;
-  /** What this member has lost and not made up for yet (healing.ts); it has no vote until then. */
+  /** The kind of data loss that is being repaired, if any (log-repair.ts). */
   readonly healing: "damage" | "amnesia" | null;
-  /** Why it does not stand for election, and what helps where nobody leads; null if it does. */
+  /** Why this member cannot campaign and how to fix that, or null if it can. */
   readonly impediment: string | null;
-  /** Known to the leader only; empty on the others. */
+  /** Empty unless this member is the leader. */
   readonly followers: readonly FollowerStatus[];
 }
 
@@ -78,15 +78,15 @@ export function statusOf(
 function impedimentOf(core: RaftState): string | null {
   const { healing, damage, lostEnd, lacking } = core;
   if (healing?.kind === "damage") {
-    const place = damage ?? "at an earlier start";
+    const place = damage ?? "found at an earlier start";
     const vote =
       lostEnd === null
-        ? "where it ended is not known, so this member votes for nobody"
-        : `this member votes for one that has entry ${lostEnd.index}`;
-    return `the log is damaged (${place}); ${vote}, and a leader makes it good. ${RECOVERY}`;
+        ? "its last entry is unknown, so this member does not vote"
+        : `this member votes only for a candidate that has entry ${lostEnd.index}`;
+    return `the log is corrupt (${place}); ${vote}, and a leader will repair it. ${RECOVERY}`;
   }
   if (lacking === null || !lacksCommitted(core)) return null;
-  return `entry ${lacking.index}, which was committed, is missing here: a member that has it must lead. ${RECOVERY}`;
+  return `committed entry ${lacking.index} is missing from this log: a member that has it must become the leader. ${RECOVERY}`;
 }
 
 function followersOf(core: RaftState): readonly FollowerStatus[] {

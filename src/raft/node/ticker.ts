@@ -1,24 +1,24 @@
-// Time for the core: counts the ticks that have passed, and wakes only for those that matter.
+// Converts elapsed time to ticks for the core, and sleeps through idle ticks.
 import type { Clock, Timer } from "../../kernel/ports.ts";
 import { CATCH_UP_TICKS_MAX } from "../limits.ts";
 
 export interface TickerOptions {
   readonly clock: Clock;
   readonly tickMs: number;
-  /** Ticks from now on at which nothing can happen. */
+  /** Returns the number of upcoming idle ticks. */
   quiet(): number;
-  /** So many of them have passed. */
+  /** This many idle ticks have passed. */
   onQuiet(count: number): void;
-  /** One tick that may matter. */
+  /** A tick that is not idle has passed. */
   onTick(): void;
-  /** The process was paused and woke so many ticks late: a part of them is not counted. */
+  /** The process was paused and woke up this many ticks late. Some of them are dropped. */
   onSkipped(ticks: number): void;
 }
 
 export class Ticker {
   private readonly options: TickerOptions;
   private timer: Timer | null = null;
-  /** Up to here all is counted; null before the start and after the end. Monotonic milliseconds, as below. */
+  /** The monotonic time up to which ticks have been delivered. Null unless running. */
   private tickedAt: number | null = null;
   private wakeAt = Number.POSITIVE_INFINITY;
 
@@ -26,7 +26,7 @@ export class Ticker {
     this.options = options;
   }
 
-  /** @param delayMs that passes before the time of the first tick begins */
+  /** @param delayMs an extra delay before the first tick */
   start(delayMs = 0): void {
     this.tickedAt = this.options.clock.monotonicMs() + delayMs;
     this.plan();
@@ -37,7 +37,10 @@ export class Ticker {
     this.timer?.cancel();
   }
 
-  /** Counts all that has passed. After a pause that nobody had planned only a part of it: what came meanwhile is to be read first. */
+  /**
+   * Delivers all elapsed ticks. After an unexpected pause it delivers only a few, so that buffered messages are read
+   * first.
+   */
   count(): void {
     if (this.tickedAt === null) return;
     const now = this.options.clock.monotonicMs();
@@ -49,7 +52,7 @@ export class Ticker {
     this.feed(overslept ? Math.min(due, CATCH_UP_TICKS_MAX) : due);
   }
 
-  /** Counts the ticks at which nothing can happen, as before an input that is not a tick. */
+  /** Delivers only the elapsed idle ticks. Call before any other input. */
   countQuiet(): void {
     if (this.tickedAt === null) return;
     const now = this.options.clock.monotonicMs();
@@ -60,7 +63,7 @@ export class Ticker {
     if (passed > 0) this.options.onQuiet(passed);
   }
 
-  /** To be called when the core has changed: sleeps no longer than until the next tick that may matter. */
+  /** Schedules a wakeup for the next tick that is not idle. Call after the core's state changes. */
   plan(): void {
     if (this.tickedAt === null) return;
     const { clock, tickMs } = this.options;
@@ -88,7 +91,7 @@ export class Ticker {
     }
   }
 
-  /** With fractions a difference may be rounded down and the sum not: what `plan` took for a tick's time is one here too. */
+  /** Corrects for floating-point rounding, so that a wakeup computed by `schedule` always counts as a tick. */
   private dueAt(now: number, tickedAt: number): number {
     const { tickMs } = this.options;
     const whole = Math.floor((now - tickedAt) / tickMs);

@@ -1,4 +1,4 @@
-// The core's writes on their way to storage: handed over in order, several under way, reported in order.
+// Passes the core's writes to storage. Several may be in flight, and completions are reported in order.
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { Write } from "../io.ts";
 import type { SnapshotMeta } from "../types.ts";
@@ -13,9 +13,9 @@ export interface WriteQueueOptions {
 
 export class WriteQueue {
   private readonly options: WriteQueueOptions;
-  /** Settles when all writes handed over so far are durable. */
+  /** Settles when all writes issued so far are durable. */
   private last: Promise<void> = Promise.resolve();
-  /** While the log is being replaced, what follows waits here. */
+  /** Later writes wait for this while the log is being reset. */
   private gate: Promise<void> | null = null;
   private failed = false;
 
@@ -34,18 +34,18 @@ export class WriteQueue {
     this.watch(this.last);
   }
 
-  /** Forgets entries that a snapshot covers. */
+  /** Deletes entries that a snapshot covers. */
   compact(upTo: LogIndex): void {
     if (this.failed) return;
     this.watch(this.run(() => this.options.storage.compact(asIndex(upTo + 1))));
   }
 
-  /** Settles when the log is not being replaced; never rejects. */
+  /** Resolves when no log reset is in progress. Never rejects. */
   async replaced(): Promise<void> {
     while (this.gate !== null && !this.failed) await this.gate.catch(() => undefined);
   }
 
-  /** Settles when nothing is under way; never rejects. */
+  /** Resolves when no write is pending. Never rejects. */
   async idle(): Promise<void> {
     await this.last.catch(() => undefined);
   }

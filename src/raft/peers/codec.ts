@@ -1,5 +1,5 @@
-// Messages as frames, by hand: a kind, the term, then the fields in the order of messages.ts. Entries carry no index,
-// it follows from `prevIndex`; members are known from the connection's handshake (handshake.ts).
+// Encodes messages as frames: the kind, the term, then the fields in the order of messages.ts. Entry indexes are
+// derived from `prevIndex`. The sender and receiver come from the handshake (handshake.ts).
 import { assert, assertNever } from "../../kernel/assert.ts";
 import { asIndex, asTerm, type MemberId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -9,7 +9,7 @@ import type { Append, Message, SnapshotChunk } from "../messages.ts";
 import { type Entry, MEMBERSHIP_ENTRY_TAG, type SnapshotMeta } from "../types.ts";
 import { FrameReader, FrameWriter, textSize } from "./wire-buffer.ts";
 
-/** The numbers on the wire; a new kind takes a new number, and none is used again. */
+/** The wire codes. Never reuse one. */
 const CODES: { readonly [Kind in Message["kind"]]: number } = {
   "pre-vote": 16,
   "pre-vote-reply": 17,
@@ -33,17 +33,17 @@ const KINDS: ReadonlyMap<number, Message["kind"]> = new Map(
 const HEAD_BYTES = 9;
 const ENTRY_HEAD_BYTES = 12;
 
-/** A message without its envelope's members. */
+/** Encodes everything except `from` and `to`. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new FrameWriter(HEAD_BYTES + bodySize(message));
   writer.byte(CODES[message.kind]);
   writer.whole(message.term);
   writeBody(writer, message);
-  assert(writer.isFull(), "a frame has the size that was announced", { kind: message.kind });
+  assert(writer.isFull(), "the frame's size differs from the computed size", { kind: message.kind });
   return writer.frame;
 }
 
-/** Whether two messages, to different members, are the same bytes. Only entries are worth the question. */
+/** True if two append messages encode to the same bytes. Other kinds are too small to be worth comparing. */
 export function haveSameFrame(one: Message, other: Message): boolean {
   return (
     one.kind === "append" &&
@@ -57,7 +57,7 @@ export function haveSameFrame(one: Message, other: Message): boolean {
   );
 }
 
-/** The message in a frame from a known member, or what is wrong with it. Payloads are views of the frame. */
+/** Returns the message or an error text. Payloads are views into the frame. */
 export function decodeMessage(frame: Uint8Array, from: MemberId, to: MemberId): Result<Message, string> {
   const reader = new FrameReader(frame);
   const kind = KINDS.get(reader.byte());

@@ -1,16 +1,16 @@
-// Which format of the log's content each member reads, so that nobody writes what another one cannot read. The numbers
-// are opaque here. Who accepts a connection answers its greeting with an announcement, on that same connection.
+// Tracks the payload format that each member can read, so that the leader never writes an unreadable one. The accepting
+// side of a connection responds to the handshake with an announcement of its format.
 //
-// Members of old hang up on a frame that they do not know, and on any frame that comes on a connection that they dialled.
-// So whoever listens for announcements says so in a way that those pass over: it greets twice in the same words. They
-// greet again only when the words have changed.
+// Older versions close the connection on an unknown frame, and on any frame that arrives on a connection they dialed. A
+// newer dialer therefore signals support by sending an identical handshake twice. Older versions tolerate that, and
+// repeat their own handshake only when it has changed.
 import type { MemberId } from "../../kernel/ids.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { FrameReader, FrameWriter } from "./wire-buffer.ts";
 
-/** What members read that announce nothing. */
+/** The format assumed for a member that announces none. */
 export const OLDEST_FORMAT = 3;
-/** On the wire; messages begin at 16 (codec.ts). */
+/** Message codes start at 16 (codec.ts). */
 const ANNOUNCEMENT_CODE = 2;
 const ANNOUNCEMENT_BYTES = 5;
 
@@ -21,7 +21,7 @@ export function encodeAnnouncement(format: number): Uint8Array {
   return writer.frame;
 }
 
-/** @returns null if the frame is something else. Later versions may say more behind the format. */
+/** @returns null if the frame is not an announcement. Trailing bytes are allowed, for later versions. */
 export function decodeAnnouncement(frame: Uint8Array): number | null {
   const reader = new FrameReader(frame);
   const code = reader.byte();
@@ -41,12 +41,12 @@ export class Formats {
     this.announced.set(member, format);
   }
 
-  /** It is gone for good, or an older version runs there now. */
+  /** Call when the member was removed or now runs an older version. */
   forget(member: MemberId): void {
     this.announced.delete(member);
   }
 
-  /** The highest that all of them read. Who has not been heard of since this process began counts as the oldest. */
+  /** Returns the newest format that all members can read. A member that has announced none counts as the oldest. */
   common(members: readonly MemberId[], self: MemberId): number {
     if (members.length === 0) return OLDEST_FORMAT;
     const formats = members.map((member) =>

@@ -1,24 +1,24 @@
-// The first frame of every connection: who speaks, to whom, in which cluster and which version of the protocol. It is
-// said again when the speaker has come to know its group.
+// The first frame of every connection: sender, receiver, cluster name and protocol version. It is sent again when the
+// sender learns its group id.
 import { assert } from "../../kernel/assert.ts";
 import { asId, type GroupId, type MemberId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { isGroupId } from "../membership/membership-entry.ts";
 import { FrameReader, FrameWriter, fitsAsName, textSize } from "./wire-buffer.ts";
 
-/** Changes when members of two versions must not talk to each other. */
+/** Incremented on incompatible protocol changes. */
 export const PROTOCOL_VERSION = 3;
 const HANDSHAKE_CODE = 1;
-/** "TEPU" in ASCII: tells our port from whatever else somebody may have dialled. */
+/** "TEPU" in ASCII. Distinguishes Raft connections from other traffic. */
 const MAGIC = 0x54_45_50_55;
 
 export interface Handshake {
   readonly clusterName: string;
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Where the speaker is dialled: a member that does not know it yet answers it there. */
+  /** The sender's advertised address, for a receiver that does not know it yet. */
   readonly address: string;
-  /** The group that the speaker belongs to (group-id.ts); null while it knows of none. */
+  /** The sender's group id (group-id.ts), or null if it has none yet. */
   readonly groupId: GroupId | null;
 }
 
@@ -36,22 +36,22 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
   return writer.frame;
 }
 
-/** True for a frame that says who speaks, well-formed or not. */
+/** Checks only the frame's code. */
 export function isHandshake(frame: Uint8Array): boolean {
   return frame[0] === HANDSHAKE_CODE;
 }
 
 /**
- * What the speaker says of itself, if it speaks of our cluster and means us; else the reason to hang up. Whether it is
- * a member is not asked: a member that joins does not know the others yet, and who may vote or lead is the core's
- * business.
+ * Returns the handshake if it is for this cluster and this member, or else the reason to close the connection.
+ * Membership is not checked here: a joining member does not know its peers yet, and the core decides who may vote or
+ * lead.
  */
 export function acceptHandshake(
   frame: Uint8Array,
   expected: { readonly clusterName: string; readonly self: MemberId },
 ): Result<Handshake, string> {
   const reader = new FrameReader(frame);
-  if (reader.byte() !== HANDSHAKE_CODE || reader.uint32() !== MAGIC) return err("not a member's handshake");
+  if (reader.byte() !== HANDSHAKE_CODE || reader.uint32() !== MAGIC) return err("not a Raft handshake");
   const version = reader.uint32();
   if (version !== PROTOCOL_VERSION) return err(`protocol version ${version}, not ${PROTOCOL_VERSION}`);
   const clusterName = reader.text();
@@ -65,6 +65,6 @@ export function acceptHandshake(
   }
   if (clusterName !== expected.clusterName) return err(`cluster "${clusterName}"`);
   if (to !== expected.self) return err(`meant for member "${to}"`);
-  if (from === expected.self) return err("our own name");
+  if (from === expected.self) return err("the peer has this member's name");
   return ok({ clusterName, from, to, address, groupId });
 }

@@ -1,6 +1,6 @@
-// Connections that other members dialled to us: who speaks on them, and what they say. We answer on them where we have no
-// connection of our own to the caller. Whoever does not introduce himself as a member of this cluster is hung up on, and
-// until then costs next to nothing.
+// Handles connections from other members: the handshake, then their messages. Responses use the same connection if
+// there is no outgoing one. A connection gets minimal resources until its handshake is accepted, and is closed
+// otherwise.
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Clock, Connection, ConnectionHandler, Timer, Tracer } from "../../kernel/ports.ts";
 import {
@@ -19,39 +19,42 @@ export interface IncomingConnectionsOptions {
   readonly clusterName: string;
   readonly clock: Clock;
   readonly tracer: Tracer;
-  /** The reason to refuse a member, or null. */
+  /** Returns the reason to reject the peer, or null. */
   refusalOf(caller: Handshake): string | null;
-  /** What a caller that is refused is told if it listens; null for one that is hung up on without a word. */
+  /** Returns the frame to send to a rejected peer, or null to close the connection silently. */
   farewellTo(caller: Handshake): Uint8Array | null;
   onCalled(caller: Handshake): void;
-  /** Another one is heard from, or none any more, that knows of a group. */
+  /** Called when the connected peers or their group ids change. */
   onGroupsHeard(): void;
-  /** What no member that works would say: the reason to hang up, or null. */
+  /** Returns the reason to close the connection if the message is implausible, or null. */
   faultOf(message: Message): string | null;
   onMessage(message: Message): void;
-  /** What a caller that listens for announcements is told (formats.ts). */
+  /** Returns the format announcement (formats.ts). */
   announcement(): Uint8Array;
-  /** A version that announces no format speaks for this member. */
+  /** The peer runs a version that does not announce its format. */
   onOldVersion(caller: Handshake): void;
-  /** The member has no connection to us any more. */
+  /** The member's incoming connection has closed. */
   onGone(member: MemberId): void;
 }
 
-/** One accepted connection; `greeting` is null until it has introduced itself. */
+/** An accepted connection. `handshake` is null until the handshake succeeds. */
 interface Caller {
   readonly connection: Connection;
   readonly deadline: Timer;
   greeting: Handshake | null;
-  /** Whether it hears answers and knows messages that its predecessors do not (formats.ts); null before its second frame. */
+  /**
+   * True if the peer reads responses on this connection and supports the newer messages (formats.ts). Null until its
+   * second frame.
+   */
   listens: boolean | null;
-  /** It is refused, and told why with these words if its second frame shows that it listens. */
+  /** Set if the peer is rejected. The frame is sent if its second handshake shows that it reads responses. */
   farewell: { readonly greeting: Handshake; readonly words: Uint8Array } | null;
 }
 
 export class IncomingConnections {
   private readonly options: IncomingConnectionsOptions;
   private readonly strangers: Set<Caller> = new Set();
-  /** One a member: a new one closes the one before. */
+  /** One connection per member. A new one closes the previous one. */
   private readonly members: Map<MemberId, Caller> = new Map();
   private stopped = false;
 
@@ -63,30 +66,30 @@ export class IncomingConnections {
     return this.members.has(member);
   }
 
-  /** Whether the member is connected and of a version that knows all that is said today. */
+  /** True if the member is connected and supports the current protocol. */
   listens(member: MemberId): boolean {
     return this.members.get(member)?.listens === true;
   }
 
-  /** Everybody who is connected. */
+  /** The ids of all connected peers. */
   names(): readonly MemberId[] {
     return [...this.members.keys()];
   }
 
-  /** Says something short to a member on its own connection, if it listens there. */
+  /** Sends a small frame on the member's incoming connection, if it reads responses there. */
   answer(member: MemberId, frame: Uint8Array): void {
     const caller = this.members.get(member);
     if (caller?.listens !== true || frame.length > HANDSHAKE_BYTES_MAX) return;
     if (caller.connection.bufferedBytes() <= PEER_BUFFER_BYTES_MAX) caller.connection.send(frame);
   }
 
-  /** One that belongs to a group, if there is any. */
+  /** Returns a connected peer that has a group id, if any. */
   ofSomeGroup(): MemberId | null {
     for (const [member, { greeting }] of this.members) if (greeting?.groupId != null) return member;
     return null;
   }
 
-  /** Hangs up on those whom `refusalOf` has come to refuse. */
+  /** Validates all peers again and disconnects those that are now rejected. */
   recheck(): void {
     for (const caller of [...this.members.values()]) {
       const reason = caller.greeting === null ? null : this.options.refusalOf(caller.greeting);
@@ -141,7 +144,7 @@ export class IncomingConnections {
     if (reason !== null || !greeting.ok) {
       const words = greeting.ok ? this.options.farewellTo(greeting.value) : null;
       if (greeting.ok && words !== null) caller.farewell = { greeting: greeting.value, words };
-      else this.hangUp(caller, reason ?? "not a member's handshake");
+      else this.hangUp(caller, reason ?? "not a Raft handshake");
       return;
     }
     const { from } = greeting.value;
@@ -155,7 +158,7 @@ export class IncomingConnections {
     this.options.onGroupsHeard();
   }
 
-  /** Who greets twice in the same words hears answers on this connection (formats.ts). */
+  /** A peer that sends the same handshake twice reads responses on this connection (formats.ts). */
   private place(caller: Caller, greeting: Handshake, frame: Uint8Array): void {
     caller.listens = this.isSaidAgain(greeting, frame);
     if (caller.listens) caller.connection.send(this.options.announcement());
@@ -167,19 +170,22 @@ export class IncomingConnections {
     return again?.ok === true && again.value.groupId === greeting.groupId;
   }
 
-  /** It hangs up when it has heard the words; if it does not, its deadline is near. */
+  /** The peer closes the connection after reading the rejection. Otherwise the handshake timeout does. */
   private sendOff(caller: Caller, farewell: NonNullable<Caller["farewell"]>, frame: Uint8Array): void {
     if (caller.listens !== null) return;
     caller.listens = this.isSaidAgain(farewell.greeting, frame);
     if (caller.listens) caller.connection.send(farewell.words);
-    else this.hangUp(caller, "of another cluster");
+    else this.hangUp(caller, "the peer belongs to another cluster");
   }
 
-  /** It has come to know its group. @returns the reason to hang up, or null */
+  /**
+   * Handles a repeated handshake, which may carry a new group id.
+   * @returns the reason to close the connection, or null
+   */
   private greetAgain(caller: Caller, from: MemberId, frame: Uint8Array): string | null {
     const greeting = acceptHandshake(frame, this.options);
     if (!greeting.ok) return greeting.error;
-    if (greeting.value.from !== from) return `another name than "${from}"`;
+    if (greeting.value.from !== from) return `the peer's name is no longer "${from}"`;
     const reason = this.options.refusalOf(greeting.value);
     if (reason !== null) return reason;
     caller.greeting = greeting.value;
@@ -190,12 +196,12 @@ export class IncomingConnections {
   private refusal(caller: Caller, greeting: Handshake): string | null {
     const names = caller.connection.peerNames?.();
     if (names !== undefined && !names.includes(greeting.from)) {
-      return `"${greeting.from}" by a certificate of ${names.join(", ") || "nobody"}`;
+      return `the peer claims to be "${greeting.from}", but its certificate is for ${names.join(", ") || "no name"}`;
     }
     return this.options.refusalOf(greeting);
   }
 
-  /** The reason to hang up, or null. */
+  /** Handles a message frame. Returns the reason to close the connection, or null. */
   private take(from: MemberId, frame: Uint8Array): string | null {
     if (frame.length > FRAME_BYTES_MAX) return `a frame of ${frame.length} bytes`;
     const decoded = decodeMessage(frame, from, this.options.self);

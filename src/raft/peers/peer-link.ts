@@ -1,5 +1,5 @@
-// The connection on which we speak to one member: dialled, dialled again with growing pauses when it breaks or when
-// nothing comes back, and guarded against a member that reads more slowly than we write.
+// The outgoing connection to one member. It reconnects with backoff when the connection breaks or goes silent, and
+// drops frames if the member reads too slowly.
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Clock, Connection, Network, Random, Timer, Tracer } from "../../kernel/ports.ts";
 import { between } from "../../kernel/random.ts";
@@ -16,24 +16,24 @@ import {
 export interface PeerLinkOptions {
   readonly member: MemberId;
   readonly address: string;
-  /** The first frame of each connection; it is said twice (formats.ts). */
+  /** Returns the handshake, which is sent twice on each connection (formats.ts). */
   greeting(): Uint8Array;
-  /** What the member answers on the connection itself. */
+  /** Receives frames that the member sends on this connection. */
   onAnswer(frame: Uint8Array): void;
-  /** A connection on which we have spoken for so long without hearing from the member is given up. */
+  /** The connection is replaced if frames go without any response for this long. */
   readonly silenceMs: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Network;
   readonly tracer: Tracer;
   onOpened(): void;
-  /** What was sent may not have arrived. */
+  /** Frames that were sent may have been lost. */
   onUnreachable(): void;
-  /** The member's machine says that nobody listens at its address. */
+  /** The connection was refused. */
   onRefused(): void;
 }
 
-/** Frames sent since the member was last heard, and when the first of them was. */
+/** The frames sent since the member's last message, and the time of the first one. */
 interface Unanswered {
   readonly sinceMs: number;
   frames: number;
@@ -42,12 +42,12 @@ interface Unanswered {
 export class PeerLink {
   private readonly options: PeerLinkOptions;
   private connection: Connection | null = null;
-  /** Since when the connection is open; null if it is not. */
+  /** When the connection opened, or null if it is not open. */
   private openedMs: number | null = null;
   private failures = 0;
   private refused = false;
   private unanswered: Unanswered | null = null;
-  /** When a connection was last made anew because the member had dialled us. */
+  /** When the link last reconnected because of an incoming connection. */
   private redialledMs: number = Number.NEGATIVE_INFINITY;
   private retry: Timer | null = null;
   private stopped = false;
@@ -64,7 +64,7 @@ export class PeerLink {
     return this.openedMs !== null;
   }
 
-  /** True if the last attempt to connect was answered by "nobody listens here". */
+  /** True if the last connection attempt was refused. */
   get isRefused(): boolean {
     return this.refused;
   }
@@ -80,35 +80,34 @@ export class PeerLink {
     this.connection = null;
   }
 
-  /** Drops the frame if there is no connection or too much is waiting in it. */
+  /** Drops the frame if the connection is down or its buffer is full. */
   send(frame: Uint8Array): void {
     const { connection } = this;
     if (connection === null || this.openedMs === null) return;
-    if (this.isSilent()) this.abandon(connection, "no word from it");
+    if (this.isSilent()) this.abandon(connection, "no response");
     else if (connection.bufferedBytes() > PEER_BUFFER_BYTES_MAX) this.options.onUnreachable();
     else connection.send(frame);
   }
 
-  /** Says anew who speaks, because that has changed. */
+  /** Sends the handshake again after it has changed. */
   greetAgain(): void {
     if (this.connection !== null && this.openedMs !== null) this.connection.send(this.options.greeting());
   }
 
-  /** What it has answered shows that there is nothing to talk about. */
+  /** Closes the connection after an unacceptable response. */
   hangUp(reason: string): void {
     if (this.connection !== null && this.openedMs !== null) this.abandon(this.connection, reason);
   }
 
-  /** The member has said something, on whichever connection. */
+  /** Call on every message from the member, on any connection. */
   heard(): void {
     this.unanswered = null;
   }
 
   /**
-   * The member has dialled us, so it is alive: no need to wait out a pause. If our connection is older, the member may
-   * have lost its side of it, with its power, or hears nothing on it, and our system may go on trying that one for
-   * minutes: a new one costs little. Its own answer to this finds a connection that is new, or, from far away, one that
-   * was made anew within the time that a handshake may take: two members would otherwise go on like this for ever.
+   * The member has connected to us, so it is alive and any backoff can be skipped. An older outgoing connection is
+   * replaced, because it may be half-open after a power loss and TCP can take minutes to notice. New or recently
+   * replaced connections are left alone, or two members would keep triggering each other.
    */
   called(): void {
     const { connection, openedMs } = this;
@@ -118,7 +117,7 @@ export class PeerLink {
       this.dial();
     } else if (connection !== null && openedMs !== null && this.hasLasted(openedMs) && !this.hasRedialled()) {
       this.redialledMs = this.options.clock.monotonicMs();
-      this.abandon(connection, "it has dialled us anew");
+      this.abandon(connection, "the peer has reconnected");
     }
   }
 
@@ -127,7 +126,7 @@ export class PeerLink {
     const { network, address } = this.options;
     const connection = network.dial(address, {
       onOpen: () => this.opened(connection),
-      // Where the other side has a connection of its own to us, it says there all but its answer to the greeting.
+      // Only small frames arrive here: the peer sends everything else on its own outgoing connection.
       frameBytesMax: () => HANDSHAKE_BYTES_MAX,
       onFrame: (frame) => {
         if (!this.stopped && this.connection === connection) this.options.onAnswer(frame);
@@ -174,7 +173,7 @@ export class PeerLink {
     this.lost(reason);
   }
 
-  /** A connection that has lasted is replaced at once: how that goes tells whether the member's process is still there. */
+  /** A stable connection is redialed immediately, which also reveals whether the member's process has died. */
   private lost(reason: string): void {
     const { member, tracer } = this.options;
     const hasLasted = this.hasLasted(this.openedMs ?? 0);
@@ -189,7 +188,7 @@ export class PeerLink {
     this.options.onUnreachable();
   }
 
-  /** Pauses double from RECONNECT_MS_MIN to RECONNECT_MS_MAX; half of each is drawn, so that members do not march in step. */
+  /** Exponential backoff from RECONNECT_MS_MIN to RECONNECT_MS_MAX, with jitter. */
   private scheduleDial(): void {
     const ceiling = Math.min(RECONNECT_MS_MAX, RECONNECT_MS_MIN * 2 ** this.failures);
     if (ceiling < RECONNECT_MS_MAX) this.failures++;
@@ -200,7 +199,7 @@ export class PeerLink {
     });
   }
 
-  /** Counts the frame that is about to be sent. Time alone says nothing: this process may have been paused. */
+  /** Counts the frame about to be sent. Elapsed time alone is not enough, because this process may have been paused. */
   private isSilent(): boolean {
     this.unanswered ??= { sinceMs: this.options.clock.monotonicMs(), frames: 0 };
     this.unanswered.frames++;

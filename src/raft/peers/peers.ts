@@ -1,6 +1,6 @@
-// Connections to the other members, who come and go. Each member dials every other one where the membership says that it
-// is, and speaks on the connection that it dialled. Whoever else calls is answered on his own connection and never dialled,
-// whatever address he names. A message that cannot leave now is dropped: Raft repeats itself.
+// The transport between members. Each member dials the addresses in the membership and sends on those connections.
+// Non-members get responses on their own connection, and the address they claim is not dialed. A message that cannot be
+// sent immediately is dropped, and Raft retransmits it.
 import type { GroupId, MemberId } from "../../kernel/ids.ts";
 import type { Clock, Listener, Network, Random, Timer, Tracer } from "../../kernel/ports.ts";
 import { FOREIGN_MEMBERS_MAX, NON_MEMBER_CONNECTIONS_MAX, NON_MEMBER_IDLE_MS } from "../limits.ts";
@@ -15,38 +15,38 @@ import { PeerLink } from "./peer-link.ts";
 export interface PeerAddress {
   readonly id: MemberId;
   readonly address: string;
-  /** For clients; opaque here. */
+  /** For clients. Opaque to Raft. */
   readonly apiAddress?: string;
 }
 
 export interface PeersOptions {
   readonly self: MemberId;
-  /** Where the others dial this member; told to them in every handshake. */
+  /** The advertised address, sent in every handshake. */
   readonly address: string;
   readonly listenAddress: string;
   readonly clusterName: string;
-  /** Of the log's content, that this member reads (formats.ts). */
+  /** The newest payload format that this member can read (formats.ts). */
   readonly format: number;
-  /** A connection on which we have spoken for so long without hearing from the member is dialled anew. */
+  /** A connection is redialed if frames go without any response for this long. */
   readonly silenceMs: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Network;
   readonly tracer: Tracer;
-  /** What no member that works would say: the reason to hang up, or null. */
+  /** Returns the reason to close the connection if the message is implausible, or null. */
   faultOf(message: Message): string | null;
   onMessage(message: Message): void;
-  /** What was sent to the member may not have arrived. */
+  /** Messages to the member may have been lost. */
   onUnreachable(member: MemberId): void;
   /** A new connection to or from the member is open; no message has been sent on it yet. */
   onConnected(member: MemberId): void;
-  /** One that belongs to a group is connected to us; null: none is any more. */
+  /** A member of an existing group has connected. Null means that none is connected any longer. */
   onFounded(by: MemberId | null): void;
-  /** A member that had called: it has no connection to us now, and its machine says that nobody listens there. */
+  /** A previously connected member has disconnected, and its address refuses connections. */
   onGone(member: MemberId): void;
 }
 
-/** One that was a member, or whom only a member of old can be (see `calledByOld`): it is linked while it is spoken to. */
+/** A removed member, or an older-version leader (see `onOldVersionPeer`). Its link is closed when idle. */
 interface Guest {
   readonly address: string;
   usedMs: number;
@@ -59,13 +59,13 @@ export class Peers {
   private readonly links: Map<MemberId, PeerLink> = new Map();
   private members: ReadonlyMap<MemberId, string> = new Map();
   private readonly guests: Map<MemberId, Guest> = new Map();
-  /** Those who have called since they were last said to be gone. */
+  /** Peers that have connected since they were last reported gone. */
   private readonly alive: Set<MemberId> = new Set();
   private readonly formats: Formats;
-  /** The group that this member belongs to, once it knows. */
+  /** This member's group id, once known. */
   private groupId: GroupId | null = null;
   private founded: MemberId | null = null;
-  /** Those of other groups that were complained of, with their group. */
+  /** Peers from other groups that have already been logged, with their group ids. */
   private readonly foreign: Map<MemberId, GroupId> = new Map();
   private listener: Listener | null = null;
   private phase: "new" | "running" | "stopped" = "new";
@@ -96,7 +96,7 @@ export class Peers {
     });
   }
 
-  /** Listens and begins to dial. Rejects if the address cannot be listened on. */
+  /** Starts listening and dialing. Rejects if the address cannot be bound. */
   async start(): Promise<void> {
     const { network, listenAddress } = this.options;
     const listener = await network.listen(listenAddress, (connection) => this.callers.accept(connection));
@@ -110,9 +110,9 @@ export class Peers {
   }
 
   /**
-   * From now on these are the members. New ones are dialled. One that has left stays linked while it is spoken to: it
-   * is to hear that it has left.
-   * @param members those whose address is known; this one may be among them
+   * Sets the members and dials the new ones. A removed member stays connected until idle, so that it learns of its
+   * removal.
+   * @param members those with a known address; may include this member
    */
   update(members: readonly PeerAddress[]): void {
     const before = this.members;
@@ -126,7 +126,7 @@ export class Peers {
     }
   }
 
-  /** This member has come to know its group: whoever belongs to another one is not listened to any more. */
+  /** Sets the group id and disconnects peers from other groups. */
   joinGroup(groupId: GroupId | null): void {
     if (groupId === this.groupId) return;
     this.groupId = groupId;
@@ -134,7 +134,7 @@ export class Peers {
     this.callers.recheck();
   }
 
-  /** Of the log's content, the newest format that all of these read, as far as this member has heard. */
+  /** Returns the newest payload format that all these members have announced. */
   commonFormat(members: readonly MemberId[]): number {
     return this.formats.common(members, this.options.self);
   }
@@ -143,7 +143,7 @@ export class Peers {
     this.sendAll([message]);
   }
 
-  /** Entries that go to several members are encoded once. */
+  /** Identical appends to several members are encoded only once. */
   sendAll(messages: readonly Message[]): void {
     let last: { readonly message: Message; readonly frame: Uint8Array } | null = null;
     for (const message of messages) {
@@ -173,20 +173,20 @@ export class Peers {
     const { from, groupId } = caller;
     if (groupId !== null && this.groupId !== null && groupId !== this.groupId) {
       this.complain(caller, groupId, this.groupId);
-      return `of another cluster: its id is ${groupId}, ours is ${this.groupId}`;
+      return `the peer belongs to another cluster: its id is ${groupId}, ours is ${this.groupId}`;
     }
     if (this.members.has(from)) return null;
     const others = this.callers.names().filter((name) => name !== from && !this.members.has(name));
     return others.length < NON_MEMBER_CONNECTIONS_MAX
       ? null
-      : `unknown member "${from}", and too many of them`;
+      : `unknown member "${from}": too many connections from non-members`;
   }
 
   private isForeign({ groupId }: Handshake): boolean {
     return groupId !== null && this.groupId !== null && groupId !== this.groupId;
   }
 
-  /** Says once what is to be done, here and (by the answer) there: nobody but an operator knows which one is wrong. */
+  /** Logs a group mismatch once per peer. The peer logs it too, because only an operator knows which side is wrong. */
   private complain({ from, address }: Handshake, theirs: GroupId, ours: GroupId): void {
     const isMember = this.members.has(from);
     if (this.foreign.get(from) === theirs) return;
@@ -211,15 +211,15 @@ export class Peers {
   }
 
   /**
-   * A member of old hears no answer on its own connection. Who waits to join knows nobody yet, so such a leader has to be
-   * called back where it says that it is; the log that it sends then tells where the members are.
+   * Older versions do not read responses on their own connection. A joining member knows no addresses yet, so it dials
+   * such a leader at its claimed address until the log provides the membership.
    */
   private calledByOld({ from, address }: Handshake): void {
     this.formats.forget(from);
     if (this.members.size === 0) this.beGuest(from, address);
   }
 
-  /** What the other side says on the connection that we dialled. */
+  /** Handles a frame that arrives on an outgoing connection. */
   private answered(from: MemberId, link: PeerLink, frame: Uint8Array): void {
     const format = decodeAnnouncement(frame);
     if (format !== null) {
@@ -233,7 +233,7 @@ export class Peers {
   private refusedBy(from: MemberId, frame: Uint8Array): string | null {
     const greeting = acceptHandshake(frame, this.options);
     if (!greeting.ok) return greeting.error;
-    return greeting.value.from === from ? this.refusalOf(greeting.value) : `another name than "${from}"`;
+    return greeting.value.from === from ? this.refusalOf(greeting.value) : `the peer's name is not "${from}"`;
   }
 
   private take(from: MemberId, link: PeerLink, frame: Uint8Array): string | null {
@@ -260,7 +260,7 @@ export class Peers {
     this.use(id, guest);
   }
 
-  /** Links it if it is not, for as long as it is used. */
+  /** Connects to the non-member if necessary, and restarts its idle timeout. */
   private use(id: MemberId, guest: Guest): void {
     guest.usedMs = this.options.clock.monotonicMs();
     if (this.links.get(id)?.address !== guest.address) this.link(id, guest.address);
@@ -277,7 +277,7 @@ export class Peers {
     });
   }
 
-  /** Nobody speaks to it any more; while it still speaks to us its address is kept. */
+  /** Closes an idle link. The address is retained while the peer is still connected to us. */
   private sendOff(id: MemberId, guest: Guest): void {
     this.links.get(id)?.stop();
     this.links.delete(id);

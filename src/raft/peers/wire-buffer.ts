@@ -1,10 +1,10 @@
-// Reading and writing the numbers, texts and bytes of a frame. Whole numbers up to 2^53 travel as float64, which holds
-// them exactly; texts as UTF-16 units. A reader never throws: past the end it turns `ok` to false and yields zeros.
+// Reads and writes the fields of a frame. Integers up to 2^53 are encoded as float64, and strings as UTF-16. A reader
+// never throws: past the end it sets `ok` to false and returns zeros.
 import { NAME_UNITS_MAX } from "../limits.ts";
 
 const EMPTY = new Uint8Array(0);
 
-/** Of a float64: the bits of its fraction, what is added to its exponent, and where that stands in its upper half. */
+/** The float64 layout: fraction bits, exponent bias, and the exponent's position in the upper word. */
 const FRACTION_BITS = 52;
 const EXPONENT_BIAS = 1023;
 const EXPONENT_UNIT = 2 ** 20;
@@ -33,7 +33,7 @@ export class FrameWriter {
     this.at = at + 4;
   }
 
-  /** By hand: most frames are of a few dozen bytes, and a view of their buffer costs more than all else in them. */
+  /** Encodes the float64 manually, because creating a DataView costs more than encoding a typical small frame. */
   whole(value: number): void {
     if (value === 0) {
       this.at += 8;
@@ -60,18 +60,24 @@ export class FrameWriter {
     }
   }
 
-  /** True when exactly the announced size was written. */
+  /** True when the frame is exactly full. */
   isFull(): boolean {
     return this.at === this.frame.length;
   }
 }
 
-/** Of the highest bit that is set. @param value 1 to 2^53 - 1 */
+/**
+ * Returns the position of the highest set bit.
+ * @param value 1 to 2^53 - 1
+ */
 function exponentOf(value: number): number {
   return value < WORD ? 31 - Math.clz32(value) : 63 - Math.clz32(Math.floor(value / WORD));
 }
 
-/** Bytes that `text` takes in a frame. @param value at most NAME_UNITS_MAX units */
+/**
+ * Returns the encoded size of a string.
+ * @param value at most NAME_UNITS_MAX units
+ */
 export function textSize(value: string): number {
   return 1 + 2 * value.length;
 }
@@ -104,7 +110,7 @@ export class FrameReader {
     const lower = this.uint32();
     if (upper === 0 && lower === 0) return 0;
     const exponent = Math.floor(upper / EXPONENT_UNIT) - EXPONENT_BIAS;
-    // The sign is above the exponent's bits: what is negative is far beyond.
+    // A set sign bit makes the exponent out of range, so negative numbers are rejected too.
     const scale = POWERS_OF_TWO[FRACTION_BITS - exponent] ?? 0;
     const value = (((upper % EXPONENT_UNIT) + EXPONENT_UNIT) * WORD + lower) / scale;
     if (Number.isSafeInteger(value)) return value;

@@ -1,11 +1,11 @@
-// The commit index: it only grows, and never past the end of the log. It is written down with the writes that are made
-// anyway, or by itself when there are none, so that a member stands by what was committed also after a start (promises.ts).
+// The commit index. It only grows and never passes the end of the log. It is persisted with other writes, or on its own
+// when idle, so that committed entries stay protected after a restart (commit-guard.ts).
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { RaftState } from "../state.ts";
 import { lastIndex } from "./entry-log.ts";
 
-/** Moves the commit index forward; what it passes is handed out when the step ends. */
+/** Advances the commit index. The newly committed entries are output at the end of the step. */
 export function advanceCommit(state: RaftState, index: LogIndex): void {
   if (index <= state.commit) return;
   assert(index <= lastIndex(state.log), "commit past the end of the log", {
@@ -15,17 +15,17 @@ export function advanceCommit(state: RaftState, index: LogIndex): void {
   state.commit = index;
 }
 
-/** Entries up to here are never replaced. */
+/** Returns the highest index known to be committed, now or before the restart. These entries are never replaced. */
 export function promisedTo({ commit, committedBefore }: RaftState): LogIndex {
   return asIndex(Math.max(commit, committedBefore));
 }
 
-/** True if nothing has been written for so long that the commit index is written down by itself. */
+/** True if the commit index should be persisted on its own. */
 export function isNoteDue(state: RaftState): boolean {
   return ticksUntilNote(state) <= 0;
 }
 
-/** Ticks from now until then; if that is in one or less, the next tick does something. */
+/** Returns the ticks until the commit index should be persisted on its own. */
 export function ticksUntilNote({ commit, durability, now, tuning }: RaftState): number {
   if (commit <= durability.notedCommit || durability.pending.length > 0) return Number.POSITIVE_INFINITY;
   return tuning.commitNoteTicks - (now - durability.issuedAt);

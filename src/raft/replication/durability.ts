@@ -1,4 +1,5 @@
-// What of this member's log and votes is durable, and which messages wait for it (io.ts, order law).
+// Tracks which entries and votes are durable, and withholds the messages that depend on them (see the ordering rules in
+// io.ts).
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
@@ -11,17 +12,17 @@ import { isNoteDue } from "./committing.ts";
 import { entriesBetween, lastIndex, truncateFrom } from "./entry-log.ts";
 import { isHealingOnDisk, noteMatch } from "./healing.ts";
 
-/** Stands for "after the write of this very step, or the last one issued": resolved by issueWrite. */
+/** A placeholder for the last write as of the end of this step. `issueWrite` resolves it. */
 const THIS_STEP = Number.POSITIVE_INFINITY;
 
-/** Sends once everything that the log and the hard state say now is durable. While the disk hangs not all is kept. */
+/** Sends the message once the current log and hard state are durable. Drops it if too many are waiting. */
 export function sendDurable(state: RaftState, message: Message): void {
   const { withheld } = state.durability;
   if (withheld.length >= WITHHELD_MESSAGES_MAX || isAskedAlready(withheld, message)) return;
   withheld.push({ afterWrite: THIS_STEP, message });
 }
 
-/** Says, once it is durable, that our log agrees with the leader's up to `match`. */
+/** Acknowledges entries up to `match`, once they are durable. */
 export function acknowledge(state: RaftState, leader: MemberId, match: LogIndex): void {
   noteMatch(state, match);
   const { term, acknowledged } = state;
@@ -29,9 +30,9 @@ export function acknowledge(state: RaftState, leader: MemberId, match: LogIndex)
   sendDurable(state, { kind: "append-accepted", from: state.self, to: leader, term: state.term, match });
 }
 
-/** Removes the entries from `first` on, also from what is said to be durable. */
+/** Removes the entries from `first` on, and lowers the durable index accordingly. */
 export function truncateLog(state: RaftState, first: LogIndex): void {
-  assert(first > state.commit, "a committed entry is never truncated", { first, commit: state.commit });
+  assert(first > state.commit, "a committed entry must not be truncated", { first, commit: state.commit });
   truncateFrom(state.log, first);
   noteTruncated(state, first);
   const before = asIndex(first - 1);
@@ -41,7 +42,7 @@ export function truncateLog(state: RaftState, first: LogIndex): void {
   for (const write of durability.pending) if (write.lastIndex > before) write.lastIndex = before;
 }
 
-/** Replaces the log by a snapshot's end; nothing after it is durable. */
+/** Replaces the log with an empty one that continues after the snapshot. */
 export function resetLog(state: RaftState, meta: SnapshotMeta): void {
   state.log = { baseIndex: meta.index, baseTerm: meta.term, entries: [] };
   replaceHistory(state, [{ index: meta.index, membership: meta.membership }]);
@@ -53,7 +54,7 @@ export function resetLog(state: RaftState, meta: SnapshotMeta): void {
   }
 }
 
-/** Ends a step: gathers what changed into one write and ties the messages of this step to it. */
+/** Ends a step: collects all changes into one write, and makes the step's withheld messages wait for it. */
 export function issueWrite(state: RaftState, out: Output, resetTo: SnapshotMeta | null): void {
   const { durability } = state;
   const end = lastIndex(state.log);
@@ -84,7 +85,7 @@ export function issueWrite(state: RaftState, out: Output, resetTo: SnapshotMeta 
   release(state, out);
 }
 
-/** Takes the report that writes are durable. */
+/** Records that the writes up to this number are durable. */
 export function notePersisted(state: RaftState, write: number): void {
   const { durability } = state;
   assert(write <= durability.lastWrite, "a write that was never issued cannot be durable", { write });
@@ -96,20 +97,20 @@ export function notePersisted(state: RaftState, write: number): void {
   }
 }
 
-/** The number after whose write all of the present state is durable. */
+/** Returns the number of the last durable write. */
 export function durableThrough(state: RaftState): number {
   return state.durability.pending[0] === undefined
     ? state.durability.lastWrite
     : state.durability.pending[0].number - 1;
 }
 
-/** True if storage has left a write unanswered for longer than this. */
+/** True if a write has been pending for more than this many ticks. */
 export function isStalled(state: RaftState, ticks: number): boolean {
   const oldest = state.durability.pending[0];
   return oldest !== undefined && state.now - oldest.issuedAt > ticks;
 }
 
-/** A candidate asks again at every heartbeat; what waits already says the same. */
+/** A candidate resends its request every heartbeat interval, so skip duplicates that are still withheld. */
 function isAskedAlready(withheld: readonly WithheldMessage[], message: Message): boolean {
   if (message.kind !== "vote") return false;
   return withheld.some(
@@ -137,7 +138,7 @@ function release(state: RaftState, out: Output): void {
   if (count > 0) withheld.splice(0, count);
 }
 
-/** An acknowledgement is overtaken by a later one to the same leader, a request for votes by the end of its term. */
+/** An acknowledgment is superseded by a later one to the same leader, and a vote request by a new term. */
 function isOvertaken(
   state: RaftState,
   message: Message,

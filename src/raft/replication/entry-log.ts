@@ -1,11 +1,11 @@
-// The retained tail of the log, in memory, so that the core never waits for a disk. It knows positions and terms,
-// not roles; what is durable is told apart in durability.ts.
+// The retained tail of the log, held in memory so that the core never waits for the disk. durability.ts tracks which
+// part is durable.
 import { assert, present } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
 import { ENTRY_MEMORY_BYTES, ENTRY_OVERHEAD_BYTES } from "../limits.ts";
 import type { Entry } from "../types.ts";
 
-/** `entries[0]` has index `baseIndex + 1`; entries up to and including the base are gone, but its term is known. */
+/** `entries[0]` has index `baseIndex + 1`. Earlier entries are compacted, and only the base's term is known. */
 export interface EntryLog {
   baseIndex: LogIndex;
   baseTerm: Term;
@@ -26,7 +26,7 @@ export function termAt(log: EntryLog, index: number): Term | undefined {
   return log.entries[index - log.baseIndex - 1]?.term;
 }
 
-/** The entries from `first` to `last`, both included; they must be retained. */
+/** Returns the entries from `first` to `last` inclusive. They must be retained. */
 export function entriesBetween(log: EntryLog, first: number, last: number): readonly Entry[] {
   assert(first > log.baseIndex && last <= lastIndex(log), "entries are not in memory", {
     first,
@@ -37,7 +37,7 @@ export function entriesBetween(log: EntryLog, first: number, last: number): read
   return log.entries.slice(first - log.baseIndex - 1, last - log.baseIndex);
 }
 
-/** As many entries from `first` on as fit in the bytes, but at least one if there is one. */
+/** Returns the entries from `first` that fit the limits, and at least one if there is any. */
 export function entriesWithin(
   log: EntryLog,
   first: number,
@@ -56,12 +56,12 @@ export function entriesWithin(
   return log.entries.slice(start, end);
 }
 
-/** What an entry counts for in a message or in a call. */
+/** An entry's size for message and batch limits. */
 export function entryBytes(entry: Entry): number {
   return entry.payload.length + ENTRY_OVERHEAD_BYTES;
 }
 
-/** What an entry counts for where memory is bounded. */
+/** An entry's size for memory limits. */
 export function memoryBytes(entry: Entry): number {
   return entry.payload.length + ENTRY_MEMORY_BYTES;
 }
@@ -93,7 +93,7 @@ export function truncateFrom(log: EntryLog, first: LogIndex): void {
   log.entries.length = Math.min(log.entries.length, first - log.baseIndex - 1);
 }
 
-/** Forgets the entries up to and including `index`. */
+/** Discards the entries up to and including `index`. */
 export function compactTo(log: EntryLog, index: LogIndex): void {
   if (index <= log.baseIndex) return;
   const term = present(termAt(log, index), "compaction past the end of the log", { index });
@@ -110,8 +110,8 @@ export function isUpToDate(log: EntryLog, candidate: { lastIndex: LogIndex; last
 }
 
 /**
- * The last retained position at or below `index`, and not below `floor`, whose term is at most `term`: both sides use
- * it to step over whole terms when their logs disagree (section 5.3, "can be optimized").
+ * Returns the last retained index in [floor, index] whose term is at most `term`. Both sides use it to skip whole terms
+ * when their logs conflict (the optimization in section 5.3).
  */
 export function lastWithTermAtMost(log: EntryLog, index: number, term: number, floor: number): number {
   let position = Math.min(index, lastIndex(log));
@@ -120,7 +120,7 @@ export function lastWithTermAtMost(log: EntryLog, index: number, term: number, f
   return position;
 }
 
-/** The first of the entries that our log does not hold with the same term; the count of entries if all are there. */
+/** Returns the position of the first entry that is missing from the log or has another term, or `entries.length`. */
 export function firstDifference(log: EntryLog, entries: readonly Entry[]): number {
   let position = 0;
   for (const entry of entries) {
@@ -130,7 +130,7 @@ export function firstDifference(log: EntryLog, entries: readonly Entry[]): numbe
   return position;
 }
 
-/** The base to compact to so that in front of `index` no more than the given entries and bytes of memory are kept. */
+/** Returns the base to compact to, so that the entries retained up to `index` stay within the limits. */
 export function trailingBase(log: EntryLog, index: LogIndex, entriesMax: number, bytesMax: number): LogIndex {
   let base: number = index;
   let bytes = 0;

@@ -38,7 +38,7 @@ export function onAppend(state: RaftState, message: Append, out: Output): void {
     noteAppended(state, news);
   }
   const match = asIndex(prevIndex + entries.length);
-  // Only what this message has verified may be committed; a longer log may still hold another leader's entries.
+  // Commit only the entries that this message has verified. Later ones may be from another leader.
   advanceCommit(state, asIndex(Math.min(message.commit, match)));
   if (state.receiving !== null && state.receiving.meta.index <= state.commit) abortReceive(state, out);
   acknowledge(state, message.from, match);
@@ -59,14 +59,14 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
   });
 }
 
-/** Stands for election without pre-vote: the leader wants to go. */
+/** Campaigns without a pre-vote, because the leader is transferring leadership. */
 export function onTimeoutNow(state: RaftState, message: TimeoutNow, out: Output): void {
   const follows = state.role.kind === "follower" && state.role.leader === message.from;
   if (!follows || !mayStand(state) || state.healing !== null) return;
   becomeCandidate(state, true, out);
 }
 
-/** What is committed is equal on both sides (leader completeness), so an append may as well start there. */
+/** Committed entries are the same in both logs (leader completeness), so the append can start after them. */
 function skipCommitted(
   state: RaftState,
   message: Append,
@@ -74,7 +74,7 @@ function skipCommitted(
   const { prevIndex, entries } = message;
   if (prevIndex >= state.commit) return message;
   const prevTerm = termAt(state.log, state.commit);
-  assert(prevTerm !== undefined, "the committed entry is retained");
+  assert(prevTerm !== undefined, "the entry at the commit index must be retained");
   return { prevIndex: state.commit, prevTerm, entries: entries.slice(state.commit - prevIndex) };
 }
 

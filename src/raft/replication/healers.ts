@@ -1,4 +1,4 @@
-// The leader's side of healing (healing.ts): when it may tell a member what makes up for its loss.
+// The leader's side of log repair (log-repair.ts): decides when it is safe to send a repair target.
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
@@ -9,12 +9,12 @@ import { lastIndex } from "./entry-log.ts";
 import { forget } from "./progress.ts";
 import { sendSomething } from "./sending.ts";
 
-/** Damage is answered at once, amnesia after a round that proves that nobody newer leads. */
+/** Responds to a corrupt log immediately, and to amnesia after a round has proved that there is no newer leader. */
 export function onHealRequest(state: RaftState, leader: Leader, message: HealRequest, out: Output): void {
   const progress = leader.progress.get(message.from);
-  assert(progress !== undefined, "a request is handed on for a known member only", { from: message.from });
+  assert(progress !== undefined, "a repair request must come from a known member", { from: message.from });
   progress.healsAt = lastIndex(state.log);
-  // Who remembers nothing is no newer leader either: that much it can say.
+  // An amnesiac member cannot confirm reads, but it does confirm that it is not a newer leader.
   if (message.amnesia && message.round <= leader.round && message.round > progress.answered) {
     progress.answered = message.round;
   }
@@ -28,7 +28,7 @@ export function onHealRequest(state: RaftState, leader: Leader, message: HealReq
   answerHeals(state, leader, out);
 }
 
-/** Answers the members whose round is confirmed. */
+/** Sends targets to the members whose round is confirmed. */
 export function answerHeals(state: RaftState, leader: Leader, out: Output): void {
   for (const [member, { round, nonce }] of leader.heals) {
     if (!isConfirmed(state, leader, member, round)) continue;
@@ -38,8 +38,8 @@ export function answerHeals(state: RaftState, leader: Leader, out: Output): void
 }
 
 /**
- * A voter may have voted for anybody in any later term: all other voters must have answered since it asked. A learner has
- * no vote to lose, so for it a quorum is enough.
+ * An amnesiac voter may have voted in any later term, so all other voters must respond after its request. A learner has
+ * no vote, so a quorum is enough.
  */
 function isConfirmed(state: RaftState, leader: Leader, member: MemberId, round: number): boolean {
   const { membership, self } = state;
@@ -58,10 +58,10 @@ function answer(state: RaftState, leader: Leader, member: MemberId, nonce: numbe
   const index = lastIndex(state.log);
   forget(progress, asIndex(index + 1));
   const { self: from, term } = state;
-  out.trace.push({ level: "info", event: "raft.heals", facts: { member, target: index } });
+  out.trace.push({ level: "info", event: "raft.repair-started", facts: { member, target: index } });
   out.messages.push({ kind: "heal-target", from, to: member, term, index, nonce });
   sendSomething(state, member, progress, out);
-  // If the answer gets lost, the member asks again at a heartbeat of a later round.
+  // If the target is lost, the member asks again in a later round.
   progress.healedAt = leader.round;
   leader.round++;
 }

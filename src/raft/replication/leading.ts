@@ -1,4 +1,4 @@
-// The leader's side of replication: what it concludes from answers and from silence (Raft paper, 5.3, 5.4.2).
+// The leader's side of replication: proposals, responses, commits and check-quorum (Raft paper, 5.3 and 5.4.2).
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import { adaptPatience, noteSilence } from "../election/failure-detection.ts";
 import { becomeFollower } from "../election/roles.ts";
@@ -24,7 +24,7 @@ import {
   sendSomething,
 } from "./sending.ts";
 
-/** Accepts payloads into the log, all or none. */
+/** Appends all payloads or none. */
 export function propose(state: RaftState, payloads: readonly Uint8Array[], out: Output): ProposalOutcome {
   const leader = state.role;
   if (leader.kind !== "leader") return { ok: false, reason: "not-leader" };
@@ -37,10 +37,10 @@ export function propose(state: RaftState, payloads: readonly Uint8Array[], out: 
 }
 
 export function tickLeader(state: RaftState, leader: Leader, out: Output): void {
-  // A leader whose disk hangs still sends heartbeats, and would keep the others from electing one whose disk works.
+  // A leader with a stalled disk would keep sending heartbeats and prevent the election of a healthy one.
   const stalled = isStalled(state, state.tuning.storageStallTicks);
   if (stalled || lacksQuorum(state, leader)) {
-    const reason = stalled ? "own storage does not answer" : "no quorum answers";
+    const reason = stalled ? "local storage is stalled" : "lost contact with the quorum";
     out.trace.push({ level: "warn", event: "raft.step-down", facts: { term: state.term, reason } });
     becomeFollower(state, state.term, null, out);
     return;
@@ -63,7 +63,7 @@ export function onAppendAccepted(state: RaftState, message: AppendAccepted, out:
   const heard = hearFollower(state, message.from);
   if (heard === null) return;
   const { leader, progress } = heard;
-  // A follower that claims more than was ever sent would be counted for entries that it cannot have.
+  // Ignore an acknowledgment of entries that were never sent.
   if (message.match > lastIndex(state.log)) return;
   noteAccepted(progress, message.match);
   leaderMayCommit(state);
@@ -85,7 +85,7 @@ export function onAppendRejected(state: RaftState, message: AppendRejected, out:
   const below = Math.min(agreed, message.prevIndex - 1);
   if (lost) {
     sendLossNotice(state, message.from, progress, out);
-    // The hint is no match: the follower's entry at that index may be of another term.
+    // The hint is not a match index: the follower's entry there may have another term.
     forget(progress, asIndex(Math.max(below, 0) + 1));
   } else probe(progress, asIndex(Math.max(below, progress.match) + 1), false);
   sendAppends(state, message.from, progress, out);
@@ -110,7 +110,7 @@ export function onHealRequestHeard(state: RaftState, message: HealRequest, out: 
   if (heard !== null) onHealRequest(state, heard.leader, message, out);
 }
 
-/** Falls back to probing: what was under way to the member may be lost. It is not sent to until it answers. */
+/** Falls back to probing, because inflight appends may be lost. Sending pauses until the member responds. */
 export function onUnreachable(state: RaftState, member: MemberId): void {
   if (state.role.kind !== "leader") return;
   const progress = state.role.progress.get(member);
@@ -118,7 +118,7 @@ export function onUnreachable(state: RaftState, member: MemberId): void {
   if (progress?.mode.kind === "snapshot") progress.mode.sentTo = progress.mode.offset;
 }
 
-/** The commit rule: a quorum holds the entry durably, and it is of this term (section 5.4.2, figure 8). */
+/** The commit rule: the entry is durable on a quorum and belongs to the current term (section 5.4.2, figure 8). */
 export function leaderMayCommit(state: RaftState): void {
   const leader = state.role;
   if (leader.kind !== "leader") return;
@@ -131,7 +131,7 @@ export function leaderMayCommit(state: RaftState): void {
   promoteEarlyReads(state, leader);
 }
 
-/** Sends a heartbeat to everybody with a new round, if a read asked for one in this step. */
+/** Broadcasts a heartbeat if this step started a new round. */
 export function flushRound(state: RaftState, out: Output): void {
   const leader = state.role;
   if (leader.kind !== "leader" || !leader.roundWanted) return;
@@ -149,7 +149,7 @@ function hearFollower(state: RaftState, member: MemberId): { leader: Leader; pro
   return { leader: state.role, progress };
 }
 
-/** Check-quorum: no majority has spoken for a whole election timeout (dissertation, section 6.2). */
+/** Check-quorum: true if no quorum has responded within an election timeout (dissertation, section 6.2). */
 function lacksQuorum(state: RaftState, leader: Leader): boolean {
   const since = quorumValue(state.membership, (member) =>
     member === state.self ? state.now : (leader.progress.get(member)?.heardAt ?? 0),

@@ -1,19 +1,20 @@
-// What a leader knows of one follower, and how much it may send there unanswered.
+// The leader's view of one follower's replication progress, and flow control.
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { CoreTuning } from "../limits.ts";
 import type { SnapshotMeta } from "../types.ts";
 
 /**
- * probe: it is not known where the logs agree, so one append at a time. replicate: they agree, so appends are sent
- * ahead of their answers. snapshot: the follower needs entries that are compacted, so nothing but the snapshot is sent.
+ * probe: the match index is unknown, so one append is sent at a time.
+ * replicate: the logs match, so appends are pipelined.
+ * snapshot: the follower needs compacted entries, so only the snapshot is sent.
  */
 export type ProgressMode =
   | { readonly kind: "probe"; paused: boolean }
   | { readonly kind: "replicate" }
   /**
-   * The follower has stored the snapshot up to `offset`; what starts before `sentTo` was asked for. Bytes. A newer
-   * snapshot does not replace it: if they come faster than one is sent, the follower would never have one.
+   * The follower has stored `offset` bytes, and chunks before `sentTo` have been requested. A newer snapshot does not
+   * replace this one, or frequent snapshots could prevent the transfer from ever finishing.
    */
   | {
       readonly kind: "snapshot";
@@ -24,29 +25,29 @@ export type ProgressMode =
     };
 
 export interface Progress {
-  /** The highest index that the follower has said to hold durably and equal to ours. */
+  /** The highest index known to be durably replicated on the follower. */
   match: LogIndex;
-  /** The part of `match` that the follower has acknowledged since it last connected (rollback.ts). */
+  /** The part of `match` that the follower has acknowledged since it last connected (disk-rollback.ts). */
   confirmed: LogIndex;
   /** The next index to send. */
   next: LogIndex;
   mode: ProgressMode;
-  /** Appends under way in the order sent: the last index and the bytes of each. */
+  /** Unacknowledged appends in send order, with the last index and size of each. */
   inflight: { readonly last: LogIndex; readonly bytes: number }[];
   inflightBytes: number;
-  /** The tick of the follower's last word. */
+  /** The tick of the follower's last message. */
   heardAt: number;
-  /** The latest round of heartbeats that it has answered. */
+  /** The latest heartbeat round that the follower has acknowledged. */
   round: number;
-  /** The latest round that it has answered even though it may confirm nothing (healing.ts). */
+  /** The latest round that it responded to at all, including with a repair request (log-repair.ts). */
   answered: number;
-  /** The round in which it was told what heals it; what it asked up to then is answered. */
+  /** The round in which its repair target was sent. Requests up to that round are duplicates. */
   healedAt: number;
-  /** It has asked to be healed and does not hold this index yet; it has no vote until then. Null if it is whole. */
+  /** The index that the follower must reach to complete its log repair, or null if it needs none. */
   healsAt: LogIndex | null;
-  /** The highest commit index it was told. */
+  /** The highest commit index sent to the follower. */
   toldCommit: LogIndex;
-  /** The tick since which it belongs to the membership no more; null while it does. */
+  /** The tick at which it was removed from the membership, or null. */
   leavingSince: number | null;
 }
 
@@ -69,13 +70,13 @@ export function newProgress(next: LogIndex, now: number): Progress {
 }
 
 export function probe(progress: Progress, next: LogIndex, paused: boolean): void {
-  assert(next > progress.match, "a probe starts after the match", { next, match: progress.match });
+  assert(next > progress.match, "a probe must start after the match index", { next, match: progress.match });
   progress.mode = { kind: "probe", paused };
   progress.next = next;
   clearInflight(progress);
 }
 
-/** The follower lost data: what it has acknowledged counts no more, and where it stands is found anew. */
+/** Discards the match index of a follower that lost data, and starts probing. */
 export function forget(progress: Progress, next: LogIndex): void {
   progress.match = asIndex(0);
   progress.confirmed = asIndex(0);
@@ -88,7 +89,7 @@ export function startSnapshotMode(progress: Progress, meta: SnapshotMeta, now: n
   clearInflight(progress);
 }
 
-/** Whether another append with entries may leave now. */
+/** True if flow control allows another append with entries. */
 export function maySend(progress: Progress, tuning: CoreTuning): boolean {
   switch (progress.mode.kind) {
     case "probe":
@@ -103,7 +104,7 @@ export function maySend(progress: Progress, tuning: CoreTuning): boolean {
   }
 }
 
-/** Notes an append that was sent. A probe waits for its answer; replication goes on behind it. */
+/** Records a sent append. Probing pauses until the response, while replication advances `next`. */
 export function noteSent(progress: Progress, count: number, bytes: number): void {
   if (progress.mode.kind === "probe") progress.mode.paused = true;
   if (progress.mode.kind !== "replicate" || count === 0) return;
@@ -112,7 +113,10 @@ export function noteSent(progress: Progress, count: number, bytes: number): void
   progress.inflightBytes += bytes;
 }
 
-/** Takes an acknowledgement. @returns false if it tells nothing new */
+/**
+ * Records an acknowledgment.
+ * @returns true if the match index advanced
+ */
 export function noteAccepted(progress: Progress, match: LogIndex): boolean {
   releaseInflight(progress, match);
   const news = match > progress.match;

@@ -1,14 +1,14 @@
-// What was committed is not given up. A leader that was elected by the rules holds every committed entry, so nobody ever
-// asks a member to replace one. If a majority has lost the ends of its logs without noticing, the rules elect a leader that
-// lacks some, and the members that still hold them are the last place where they are. So:
+// Protects committed entries from being overwritten. Normally a leader has all of them. But if a majority silently
+// loses the tails of its logs, it can elect a leader without some, and the remaining members hold the only copies.
 //
-//  - Each member writes down how far the cluster had committed, with the writes that it makes anyway, and once more when
-//    nothing was written for `commitNoteTicks` (0.5 s). After a start it stands by that, though it applies nothing before a
-//    leader has told it to.
-//  - A candidate that lacks a committed entry is told so (`objection`), and does not stand again before it holds it. The
-//    member that has it is then elected, and nothing is lost.
-//  - A leader that wants to replace one is refused. The member that refuses ends, and so does the leader when it is told:
-//    which of two histories counts is not for a program to decide. The message says what an operator can do.
+// Each member persists the commit index with its other writes, or after `commitFlushTicks` (0.5 s) without one. After a
+// restart it protects those entries, but applies them only when a leader confirms the commit.
+//
+// A candidate that lacks a committed entry receives an `objection`, and stops campaigning until it has the entry. A
+// member that has it is elected instead, and nothing is lost.
+//
+// If a leader tries to replace a committed entry, the follower objects and both exit. Only an operator can choose
+// between two histories, and the error message explains how.
 import { assert } from "../../kernel/assert.ts";
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import { becomeFollower, hasLiveLeader } from "../election/roles.ts";
@@ -18,20 +18,20 @@ import type { RaftState } from "../state.ts";
 import { promisedTo } from "./committing.ts";
 import { termAt } from "./entry-log.ts";
 
-/** Names no data directory: the leader may have acknowledged writes since, and the other member's log lacks those. */
+/** Recommends neither side, because the leader may have acknowledged writes that the other member lacks. */
 const CONFLICT_ADVICE =
   "Each side may hold acknowledged writes that the other lacks. Stop all masters, keep every data directory, " +
   "and compare them with tepui recover --compare (docs/operations.md)";
 
-/** Two histories of one cluster: an operator has to choose. */
+/** Two members have conflicting committed entries. An operator must choose between them. */
 export class HistoryConflict extends Error {
   constructor(message: string) {
     super(message);
-    this.name = "HistoryConflict";
+    this.name = "HistoryConflictError";
   }
 }
 
-/** The first committed entry that the leader's message would replace; null, as always while nothing was lost. */
+/** Returns the first committed entry that the append would replace. Always null unless data was lost. */
 export function contradicted(state: RaftState, { prevIndex, prevTerm, entries }: Append): LogIndex | null {
   const promised = promisedTo(state);
   if (prevIndex > promised) return null;
@@ -43,27 +43,27 @@ export function contradicted(state: RaftState, { prevIndex, prevTerm, entries }:
   return null;
 }
 
-/** Whether our log holds another entry there. Of what a snapshot covers nothing is known. */
+/** True if the log has an entry with another term at this index. Compacted entries cannot be checked. */
 export function differs({ log }: RaftState, index: LogIndex, term: Term): boolean {
   const ours = termAt(log, index);
   return ours !== undefined && ours !== term;
 }
 
-/** Ends this member, and tells the leader why. */
+/** Objects to the leader and makes this member exit. */
 export function refuse(state: RaftState, leader: MemberId, index: LogIndex, out: Output): void {
   const last = promisedTo(state);
   const lost = index === last ? `entry ${last}` : `entries ${index} to ${last}`;
   out.messages.push(objection(state, leader, last));
   out.conflict =
-    `${leader} leads without ${lost}, which the cluster had committed and this member (${state.self}) ` +
-    `still holds: a majority has lost the ends of its logs. This member drops nothing. ${CONFLICT_ADVICE}`;
+    `leader ${leader} lacks ${lost}, which the cluster had committed and this member (${state.self}) ` +
+    `still holds: a majority has lost the tails of its logs. This member has not discarded anything. ${CONFLICT_ADVICE}`;
 }
 
-/** Tells a candidate what its log lacks, if it does and no leader is there anyway. */
+/** Sends an objection if the candidate lacks a committed entry and there is no live leader. */
 export function objectTo(state: RaftState, { from, lastIndex, lastTerm }: PreVote | Vote, out: Output): void {
   const index = promisedTo(state);
   const term = termAt(state.log, index);
-  assert(term !== undefined, "what was committed is retained", { index });
+  assert(term !== undefined, "the entry at the commit index must be retained", { index });
   if (lastTerm > term || (lastTerm === term && lastIndex >= index) || hasLiveLeader(state)) return;
   out.messages.push(objection(state, from, index));
 }
@@ -72,21 +72,21 @@ export function onObjection(state: RaftState, { from, index, entryTerm }: Object
   if (!lacks(state, index, entryTerm)) return;
   if (state.role.kind === "leader") {
     out.conflict =
-      `this member (${state.self}) leads without entry ${index}, which the cluster had committed and ${from} still holds: ` +
-      `a majority has lost the ends of its logs. ${CONFLICT_ADVICE}`;
+      `this member (${state.self}) is the leader but lacks entry ${index}, which the cluster had committed and ${from} still holds: ` +
+      `a majority has lost the tails of its logs. ${CONFLICT_ADVICE}`;
     return;
   }
   state.lacking = { index, term: entryTerm };
   const facts = {
     member: from,
     index,
-    reason: "an entry that was committed is missing here: another member has to lead",
+    reason: "a committed entry is missing from this log: another member must become the leader",
   };
   out.trace.push({ level: "warn", event: "raft.lacks-committed", facts });
   if (state.role.kind !== "follower") becomeFollower(state, state.term, null, out);
 }
 
-/** True while this member knows of a committed entry that it does not hold. */
+/** True while this member lacks an entry that it knows to be committed. */
 export function lacksCommitted(state: RaftState): boolean {
   return state.lacking !== null && lacks(state, state.lacking.index, state.lacking.term);
 }

@@ -1,6 +1,6 @@
-// ReadIndex (dissertation, section 6.4): a read may be served at the commit index of its arrival once a quorum has
-// confirmed, after its arrival, that this member still leads. No clock is trusted. Rounds are numbered by the leader and
-// never reused within its term, so that an answer to one read cannot be taken for an answer to another.
+// ReadIndex (dissertation, section 6.4). A read is served at the commit index of its arrival, once a later heartbeat
+// round has confirmed leadership with a quorum. No clock is involved. Round numbers are unique within a term, so an old
+// response cannot confirm a newer read.
 
 import type { Output } from "../io.ts";
 import { PENDING_READS_MAX } from "../limits.ts";
@@ -17,18 +17,18 @@ export function onReadIndex(state: RaftState, id: number, out: Output): void {
     out.reads.push({ ok: false, id, reason: "overloaded" });
     return;
   }
-  // Before its own no-op is committed a leader does not know the commit index of its predecessors.
+  // A leader's commit index may be stale until its own no-op commits.
   if (state.commit < leader.termStart) leader.earlyReads.push(id);
   else enqueue(state, leader, id);
 }
 
-/** Lets in the reads that came before the term's no-op was committed. */
+/** Starts the reads that arrived before the term's no-op was committed. */
 export function promoteEarlyReads(state: RaftState, leader: Leader): void {
   if (leader.earlyReads.length === 0 || state.commit < leader.termStart) return;
   for (const id of leader.earlyReads.splice(0)) enqueue(state, leader, id);
 }
 
-/** Answers the reads whose round a quorum has confirmed. */
+/** Completes the reads whose round a quorum has acknowledged. */
 export function answerReads(state: RaftState, leader: Leader, out: Output): void {
   if (leader.reads.length === 0) return;
   const confirmed = quorumValue(state.membership, (member) =>

@@ -1,14 +1,15 @@
-// A follower whose disk was rolled back (restored from a disk snapshot or a copy) starts with a valid log and cannot tell that
-// anything is wrong. The log may lack entries that the follower has acknowledged, or hold uncommitted entries of an older term
-// in their place. The leader's match index for that follower is then wrong, so neither side relies on it alone:
+// A follower whose disk was rolled back (restored from a disk snapshot or a copy) starts with a valid log and cannot
+// detect the loss. The log may lack entries that it acknowledged, or have uncommitted entries of an older term in their
+// place. The leader's match index is then wrong, so neither side relies on it alone.
 //
-//  - The follower commits only up to `verifiedIndex`. A heartbeat with a higher commit index proves the rollback.
-//  - The leader's heartbeats commit only what the follower has acknowledged since it last connected (`Progress.confirmed`).
-//    After a reconnect the leader checks the match index with an append. This protects followers of earlier releases, which
-//    trust every heartbeat.
+// The follower commits only up to `verifiedIndex`. A heartbeat with a higher commit index proves the rollback.
 //
-// A follower that detects the rollback repairs its log like a damaged one (healing.ts) and does not vote until it is done.
-// Before it hears from a leader it votes like any other member: docs/safety.md states that limit.
+// The leader's heartbeats commit only entries acknowledged since the follower last connected (`Progress.confirmed`),
+// and the leader checks the match index with an append after a reconnect. This protects followers of earlier releases,
+// which trust every heartbeat.
+//
+// A follower that detects a rollback repairs its log like a corrupt one (log-repair.ts) and does not vote until it is
+// done. Before it hears from a leader it votes normally: docs/safety.md states that limit.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";
@@ -20,8 +21,8 @@ import { askAgain } from "./healing.ts";
 import type { Progress } from "./progress.ts";
 
 /**
- * Marks a `heal-target` that answers no request: its index is what the follower had acknowledged. No request has this nonce,
- * so earlier releases ignore the message, whereas they would close the connection on a new kind of message.
+ * Marks an unsolicited `heal-target`, whose index is what the follower had acknowledged. No request uses this nonce, so
+ * earlier releases ignore the message. They would close the connection on a new message kind.
  */
 export const LOSS_NOTICE_NONCE = HEALING_NONCES;
 
@@ -33,9 +34,9 @@ export function verifiedIndex({ log, term, commit, acknowledged }: RaftState): L
 }
 
 /**
- * Starts log repair if the leader counts on more than this follower can verify.
+ * Starts log repair if the leader's match index is beyond what this follower can verify.
  * @param acknowledged what the follower has acknowledged according to the leader
- * @param round of the heartbeat that says so; 0 for another message
+ * @param round the heartbeat's round, or 0 for another message
  */
 export function detectRollback(
   state: RaftState,
@@ -58,7 +59,7 @@ export function onLossNotice(state: RaftState, { from, index }: HealTarget, out:
   if (knownLeader(state) === from) detectRollback(state, from, index, 0, out);
 }
 
-/** On the leader: a new connection may lead to a new process, with another disk. */
+/** On the leader: a new connection may come from a new process with a different disk. */
 export function onConnected(state: RaftState, member: MemberId): void {
   const progress = state.role.kind === "leader" ? state.role.progress.get(member) : undefined;
   if (progress !== undefined) progress.confirmed = asIndex(0);

@@ -1,4 +1,4 @@
-// What a leader sends: entries as flow control allows, heartbeats, and orders for pieces of a snapshot.
+// The leader's outgoing messages: appends under flow control, heartbeats and snapshot chunks.
 import { present } from "../../kernel/assert.ts";
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
@@ -23,12 +23,15 @@ export function broadcastAppends(state: RaftState, leader: Leader, out: Output):
   for (const [member, progress] of leader.progress) sendAppends(state, member, progress, out);
 }
 
-/** Sends what flow control allows, or at least an empty append, which makes the follower say where it stands. */
+/** Sends entries if flow control allows, or else an empty append to learn the follower's position. */
 export function sendSomething(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   if (!sendAppends(state, member, progress, out)) sendOneAppend(state, member, progress, out);
 }
 
-/** Sends as much as flow control allows. @returns whether anything was sent or asked for */
+/**
+ * Sends as much as flow control allows.
+ * @returns true if anything was sent or requested
+ */
 export function sendAppends(state: RaftState, member: MemberId, progress: Progress, out: Output): boolean {
   let sent = false;
   while (progress.next <= lastIndex(state.log) && maySend(progress, state.tuning)) {
@@ -78,11 +81,11 @@ function startSnapshot(state: RaftState, member: MemberId, progress: Progress, o
   requestChunks(state, member, progress, out);
 }
 
-/** Pieces that were not acknowledged for long are sent again, from the first that is missing. */
+/** Resends snapshot chunks after a timeout, starting at the first unacknowledged one. */
 export function retrySnapshot(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   const { mode } = progress;
   if (mode.kind !== "snapshot" || state.now - mode.heardAt < state.tuning.snapshotRetryTicks) return;
-  // It holds nothing of this one, so it may as well begin with the newest.
+  // The follower has stored nothing yet, so switch to the newest snapshot.
   if (mode.offset === 0 && (snapshotToSend(state, progress)?.index ?? 0) > mode.meta.index) {
     startSnapshot(state, member, progress, out);
     return;

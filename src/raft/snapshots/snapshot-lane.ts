@@ -1,6 +1,6 @@
-// What touches the newest snapshot, one after the other: publishing our own, receiving, restoring and reading pieces for
-// followers. So no piece of one snapshot is ever taken for a piece of another. The content of our own comes as slowly as
-// the state machine gives it; it is written beside the lane, and only its publication waits for its turn.
+// Serializes all access to the newest snapshot: publishing, receiving, restoring and reading chunks for followers.
+// Chunks of different snapshots therefore never mix. A local snapshot is written outside the queue, at the state
+// machine's pace, and only its publication is queued.
 import { assert } from "../../kernel/assert.ts";
 import type { LogIndex } from "../../kernel/ids.ts";
 import type { ChunkRequest, Input, ReceiveStep } from "../io.ts";
@@ -14,7 +14,7 @@ export interface SnapshotLaneOptions {
   readonly chunkBytes: number;
   /** The snapshots that are being sent to followers. */
   sending(): readonly LogIndex[];
-  /** Settles when the log is not being replaced. */
+  /** Resolves when no log reset is in progress. */
   logReplaced(): Promise<void>;
   feed(input: Input): void;
   onFailure(error: unknown): void;
@@ -26,25 +26,25 @@ export class SnapshotLane {
   private readonly options: SnapshotLaneOptions;
   private last: Promise<void> = Promise.resolve();
   private sink: { readonly meta: SnapshotMeta; readonly sink: SnapshotSink } | null = null;
-  /** Pieces that are asked for and not read yet. */
+  /** Chunks that are requested but not read yet. */
   private readonly asked: Set<string> = new Set();
   private saves: Promise<void> = Promise.resolve();
   private saving: { readonly meta: SnapshotMeta; readonly save: SnapshotSave } | null = null;
-  /** Nothing more is saved; once it has failed nothing at all is done. */
+  /** While "stopping", no snapshots are saved. Once "failed", no tasks run. */
   private phase: "running" | "stopping" | "failed" = "running";
 
   constructor(options: SnapshotLaneOptions) {
     this.options = options;
   }
 
-  /** Runs the task after all before it; a task that fails is the end of the node. */
+  /** Runs the task after all earlier ones. A failed task stops the node. */
   run(task: () => Promise<void>): Promise<void> {
     const done = this.last.then(() => (this.phase === "failed" ? undefined : task()));
     this.last = done.catch((error: unknown) => this.fail(error));
     return this.last;
   }
 
-  /** Gives up a snapshot that is being saved; what is in the lane already is done. Settles then, and never rejects. */
+  /** Aborts a save in progress and waits for the queued tasks. Never rejects. */
   async stop(): Promise<void> {
     if (this.phase === "running") this.phase = "stopping";
     this.saving?.save.abandon();
@@ -53,21 +53,21 @@ export class SnapshotLane {
   }
 
   /**
-   * The snapshot of our own state machine; one at a time. It is given up when a newer one comes meanwhile: then `saved`
-   * is not called.
+   * Saves a snapshot of the local state machine. Saves run one at a time. If a newer snapshot arrives first, the save
+   * is aborted and `saved` is not called.
    */
   save(meta: SnapshotMeta, data: SnapshotData, saved: () => void): Promise<void> {
     this.saves = this.saves.then(() => this.write(meta, data, saved)).catch((error) => this.fail(error));
     return this.saves;
   }
 
-  /** The bytes of the newest snapshot, from the first on; for use inside a task of this lane. */
+  /** Reads the whole newest snapshot. Use only inside a queued task. */
   async *read(): AsyncIterable<Uint8Array> {
     const { storage, chunkBytes } = this.options;
     const meta = storage.snapshot();
     for (let offset = 0; meta !== undefined; ) {
       const bytes = await storage.readSnapshotChunk(meta, offset, chunkBytes);
-      assert(bytes !== undefined, "the newest snapshot can be read");
+      assert(bytes !== undefined, "the newest snapshot must be readable");
       if (bytes.length > 0) yield bytes;
       if (bytes.length < chunkBytes) return;
       offset += bytes.length;
@@ -75,8 +75,8 @@ export class SnapshotLane {
   }
 
   /**
-   * Reads a piece for a follower, also of a snapshot that newer ones have replaced while it was being sent; the core is
-   * told if it is gone. Pieces are read one at a time. One that is asked for again while it waits is read once: a disk that hangs makes no queue.
+   * Reads a chunk of the newest or a pinned snapshot and sends it, or tells the core that the snapshot is gone.
+   * Duplicate requests are coalesced, so a stalled disk does not grow the queue.
    */
   serve(request: ChunkRequest, from: Message["from"], send: (message: Message) => void): void {
     const { to, term, meta, offset } = request;
@@ -130,7 +130,7 @@ export class SnapshotLane {
     }
   }
 
-  /** Resolves when the lane is at the snapshot, with what ends its turn; null if a newer one has come meanwhile. */
+  /** Waits for the queue and resolves with a function that releases it, or with null if the snapshot is superseded. */
   private turnOf(meta: SnapshotMeta): Promise<(() => void) | null> {
     return new Promise((resolve) => {
       void this.run(async () => {
@@ -153,13 +153,13 @@ export class SnapshotLane {
       this.options.feed({ kind: "chunk-stored", meta, offset: received.offset + bytes.length });
       return;
     }
-    // Our own state machine may have saved a newer one meanwhile; to go back would leave a gap before the log.
+    // A newer local snapshot may have been saved meanwhile. Going back would leave a gap before the log.
     if (meta.index <= this.newestIndex()) {
       await this.abort();
       this.options.feed({ kind: "receive-failed", meta });
       return;
     }
-    // A slow disk may still be replacing the log by the snapshot before; the newest one has to be that one until then.
+    // The log may still be resetting to the previous snapshot, which must remain the newest until that finishes.
     await this.options.logReplaced();
     await this.options.storage.keepSnapshots(this.options.sending());
     await this.sink.sink.finish();

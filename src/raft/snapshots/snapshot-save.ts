@@ -1,11 +1,11 @@
-// One snapshot of our own state machine on its way to the disk: its pieces as the state machine gives them, then a wait
-// for the lane, so that it is published at a moment when nobody reads the one before.
+// Streams a local snapshot to storage. After the last chunk it waits for the snapshot queue, so that the snapshot is
+// published while the previous one is not being read.
 
-/** Ends the writing of a snapshot that is of no use any more; nothing has changed then. */
+/** Aborts the write of a superseded snapshot. Storage is left unchanged. */
 export class SnapshotOvertaken extends Error {
   constructor() {
-    super("a newer snapshot has come meanwhile");
-    this.name = "SnapshotOvertaken";
+    super("a newer snapshot has superseded this one");
+    this.name = "SnapshotSupersededError";
   }
 }
 
@@ -18,7 +18,9 @@ export class SnapshotSave {
   private onAbandon: () => void = () => undefined;
   private onEnd: () => void = () => undefined;
 
-  /** @param turn resolves to what ends the turn, or to null if the snapshot is not to be published */
+  /**
+   * @param acquire resolves with a function that releases the queue, or with null if the snapshot must not be published
+   */
   constructor(
     data: Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
     turn: () => Promise<(() => void) | null>,
@@ -27,18 +29,18 @@ export class SnapshotSave {
     this.turn = turn;
   }
 
-  /** The pieces end with SnapshotOvertaken, without waiting for one that is not there yet. */
+  /** Makes the stream throw SnapshotSupersededError without waiting for the next chunk. */
   abandon(): void {
     this.isAbandoned = true;
     this.onAbandon();
   }
 
-  /** The snapshot is published, or is not going to be. */
+  /** Releases the queue after the snapshot was published or aborted. */
   end(): void {
     this.onEnd();
   }
 
-  /** What storage writes; it publishes the snapshot when these end, which they do in the lane. */
+  /** The stream for storage, which publishes the snapshot when it ends. It ends only while holding the queue. */
   async *chunks(): AsyncGenerator<Uint8Array> {
     if (this.data instanceof Uint8Array) yield this.data;
     else yield* this.given(iteratorOf(this.data));
@@ -62,7 +64,9 @@ export class SnapshotSave {
     }
   }
 
-  /** One wait at a time. A race with one promise for all of them would keep every piece until the save ends. */
+  /**
+   * Uses a new promise for each wait. Racing against one shared promise would retain every chunk until the save ends.
+   */
   private unlessAbandoned<T>(awaited: T | PromiseLike<T>): Promise<T | "abandoned"> {
     return new Promise((resolve, reject) => {
       this.onAbandon = () => resolve("abandoned");
@@ -76,7 +80,7 @@ function iteratorOf(data: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Pie
   return Symbol.asyncIterator in data ? data[Symbol.asyncIterator]() : data[Symbol.iterator]();
 }
 
-/** Nobody waits for a state machine that ends its iteration late, or badly. */
+/** Closes the iterator without waiting, and ignores a rejection. */
 function giveUp(pieces: Pieces): void {
   const ended = pieces.return?.();
   if (ended instanceof Promise) ended.catch(() => undefined);

@@ -1,5 +1,5 @@
-// Snapshots in the core: catching up a follower piece by piece, and forgetting what a snapshot covers (section 7). The
-// bytes are read and written by the driver; the core says which and when.
+// Snapshots in the core: chunked transfer to a follower, and log compaction (section 7). The driver does the I/O that
+// the core requests.
 import { assert } from "../../kernel/assert.ts";
 import type { LogIndex, MemberId } from "../../kernel/ids.ts";
 import { abortReceive, hearLeader } from "../election/roles.ts";
@@ -16,7 +16,7 @@ import { differs, refuse } from "../replication/promises.ts";
 import type { RaftState } from "../state.ts";
 import type { SnapshotMeta } from "../types.ts";
 
-/** The leader's side: the follower says where it is, the next piece is asked for. */
+/** On the leader: records the follower's offset and requests the next chunks. */
 export function onSnapshotProgress(state: RaftState, message: SnapshotProgress, out: Output): void {
   if (state.role.kind !== "leader") return;
   const progress = state.role.progress.get(message.from);
@@ -24,14 +24,14 @@ export function onSnapshotProgress(state: RaftState, message: SnapshotProgress, 
   progress.heardAt = state.now;
   const { mode } = progress;
   if (mode.kind !== "snapshot" || mode.meta.index !== message.index) return;
-  // It holds nothing of this one, so it may as well begin with the newest.
+  // The follower has stored nothing yet, so switch to the newest snapshot.
   if (message.offset === 0 && takeNewest(state, progress)) {
     requestChunks(state, message.from, progress, out);
     return;
   }
-  // The same place once more: what follows is on its way already, and if it was lost, the timer sends it again.
+  // A duplicate offset. The next chunks are already in flight, and the retry timer covers their loss.
   if (message.offset === mode.offset && message.offset > 0) return;
-  // Back to the beginning, or to a place that was passed: the follower has lost what came after it.
+  // The offset is outside the window, for example because the follower restarted. Resume from there.
   const again = message.offset === 0 || message.offset < mode.offset || message.offset > mode.sentTo;
   if (again) mode.sentTo = message.offset;
   mode.offset = message.offset;
@@ -46,7 +46,7 @@ export function onSnapshotGone(state: RaftState, member: MemberId, meta: Snapsho
   if (takeNewest(state, progress)) requestChunks(state, member, progress, out);
 }
 
-/** @returns false if there is none newer than the one that is being sent */
+/** @returns false if there is no newer snapshot than the one being sent */
 function takeNewest(state: RaftState, progress: Progress): boolean {
   const newest = snapshotToSend(state, progress);
   const { mode } = progress;
@@ -56,8 +56,8 @@ function takeNewest(state: RaftState, progress: Progress): boolean {
 }
 
 /**
- * The one with which a transfer to this member begins: the newest, or, if as many others as may be kept are on their way to
- * others already, the newest of those from which the log goes on. So no transfer has to begin anew for the sake of another.
+ * Chooses the snapshot for a new transfer. Normally that is the newest. If the maximum number is already pinned, it is
+ * the newest pinned one that the log continues, so that no other transfer has to restart.
  */
 export function snapshotToSend(state: RaftState, to: Progress): SnapshotMeta | null {
   const { snapshot } = state;
@@ -70,7 +70,10 @@ export function snapshotToSend(state: RaftState, to: Progress): SnapshotMeta | n
   return useful.sort((a, b) => b.index - a.index)[0] ?? snapshot;
 }
 
-/** Asks for the pieces that fit in the window. What begins past the end of the snapshot is for the driver to pass over. */
+/**
+ * Requests the chunks that fit in the window. The core does not know the snapshot's size, so some may start past its
+ * end.
+ */
 export function requestChunks(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   const { mode } = progress;
   const { term, tuning } = state;
@@ -83,13 +86,13 @@ export function requestChunks(state: RaftState, member: MemberId, progress: Prog
   }
 }
 
-/** The follower's side. Pieces are taken in order; whatever else comes is answered with the offset wanted. */
+/** On the follower: accepts chunks in order, and responds to any other chunk with the expected offset. */
 export function onSnapshotChunk(state: RaftState, message: SnapshotChunk, out: Output): void {
   hearLeader(state, message.from, out);
   askAtFirst(state, message.from, out);
   if (mayNotPromise(state)) return;
   const { meta } = message;
-  // The snapshot brings nothing new: it must not touch a log that is as long and agrees (figure 13, step 6).
+  // The log already contains the snapshot's entries and must be retained (figure 13, step 6).
   if (meta.index <= state.commit || termAt(state.log, meta.index) === meta.term) {
     advanceCommit(state, meta.index);
     abortReceive(state, out);
@@ -120,18 +123,20 @@ export function onSnapshotChunk(state: RaftState, message: SnapshotChunk, out: O
   out.receive.push({ kind: "chunk", meta, offset: message.offset, bytes: message.bytes, done: message.done });
 }
 
-/** A piece is written: the next one may come. */
+/** A chunk is written, so request the next. */
 export function onChunkStored(state: RaftState, meta: SnapshotMeta, offset: number, out: Output): void {
   const { receiving } = state;
   if (receiving === null || !isReceiving(state, meta) || receiving.complete) return;
   if (follows(state, receiving.from)) sendProgress(state, receiving.from, meta, offset, out);
 }
 
-/** All of a snapshot is durable. The log is replaced unless it has come to agree with the snapshot meanwhile. */
+/** The received snapshot is durable. It replaces the log unless the log matches it by now. */
 export function onSnapshotReceived(state: RaftState, meta: SnapshotMeta, out: Output): void {
   const from = state.receiving?.from;
   if (isReceiving(state, meta)) state.receiving = null;
-  assert(meta.index > (state.snapshot?.index ?? 0), "snapshots never go back", { index: meta.index });
+  assert(meta.index > (state.snapshot?.index ?? 0), "the snapshot index must increase", {
+    index: meta.index,
+  });
   state.snapshot = meta;
   if (meta.index <= state.commit || termAt(state.log, meta.index) === meta.term) {
     advanceCommit(state, meta.index);
@@ -144,7 +149,7 @@ export function onSnapshotReceived(state: RaftState, meta: SnapshotMeta, out: Ou
   if (leader !== null && leader === from) acknowledge(state, leader, meta.index);
 }
 
-/** The leader is told at once to begin again: it would otherwise learn of it only by its timer. */
+/** Tells the leader to restart the transfer instead of waiting for its retry timer. */
 export function onReceiveFailed(state: RaftState, meta: SnapshotMeta, out: Output): void {
   const { receiving } = state;
   if (receiving === null || !isReceiving(state, meta)) return;
@@ -152,20 +157,20 @@ export function onReceiveFailed(state: RaftState, meta: SnapshotMeta, out: Outpu
   if (follows(state, receiving.from)) sendProgress(state, receiving.from, meta, 0, out);
 }
 
-/** Our own state machine made a snapshot. */
+/** A snapshot of the local state machine is durable. */
 export function onSnapshotSaved(state: RaftState, meta: SnapshotMeta): void {
-  assert(meta.index <= state.commit, "only committed entries go into a snapshot", { index: meta.index });
+  assert(meta.index <= state.commit, "a snapshot must be at a committed index", { index: meta.index });
   if (meta.index <= (state.snapshot?.index ?? 0)) return;
   state.snapshot = meta;
 }
 
 export function onCompact(state: RaftState, upTo: LogIndex): void {
-  assert(upTo <= (state.snapshot?.index ?? 0), "only what a snapshot covers is forgotten", { upTo });
+  assert(upTo <= (state.snapshot?.index ?? 0), "cannot compact entries that no snapshot covers", { upTo });
   compactTo(state.log, upTo);
   noteCompacted(state, state.log.baseIndex);
 }
 
-/** The snapshots that are being sent to members that are alive, newest first; no more than SENT_SNAPSHOTS_MAX. */
+/** Returns up to SENT_SNAPSHOTS_MAX snapshots that are being sent to live followers, newest first. */
 export function snapshotsBeingSent(state: RaftState): readonly LogIndex[] {
   const sent = liveFollowers(state).flatMap(({ mode }) =>
     mode.kind === "snapshot" ? [mode.meta.index] : [],
@@ -173,7 +178,7 @@ export function snapshotsBeingSent(state: RaftState): readonly LogIndex[] {
   return [...new Set(sent)].sort((a, b) => b - a).slice(0, SENT_SNAPSHOTS_MAX);
 }
 
-/** What members that are alive go on from with entries: of those in front of it none is needed. Null if nobody lags. */
+/** Returns the lowest index after which a live follower still needs entries, or null if there is none. */
 export function neededFrom(state: RaftState): LogIndex | null {
   const kept = new Set(snapshotsBeingSent(state));
   let lowest: LogIndex | null = null;

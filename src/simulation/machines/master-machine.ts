@@ -190,7 +190,7 @@ export class MasterMachine extends Machine {
       ...tracer,
       info: (event, facts) => {
         if (ROLE_EVENTS.has(event)) this.roleChanged = true;
-        if (event === "raft.healed" || facts?.role === "leader") this.damage = "none";
+        if (event === "raft.log-repaired" || facts?.role === "leader") this.damage = "none";
         tracer.info(event, facts);
       },
       error: (event, facts) => {

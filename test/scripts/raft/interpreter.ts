@@ -1,4 +1,4 @@
-// Runs the commands of a script against a cluster of cores and writes down everything that happens.
+// Runs a script's commands against a cluster of cores and records everything that happens.
 import { asTerm } from "../../../src/kernel/ids.ts";
 import type { Output } from "../../../src/raft/io.ts";
 import type { CoreTuning } from "../../../src/raft/limits.ts";
@@ -17,20 +17,22 @@ import {
 
 type Command = (run: Interpreter, words: readonly string[]) => void;
 
-/** Words of a command after its name; members are given by number. */
+/** Each command gets the arguments after its name. Members are identified by number. */
 const COMMANDS: Readonly<Record<string, Command>> = {
-  /** cluster SIZE [BYTES OF AN APPEND] */
+  /** cluster SIZE [MAX_APPEND_BYTES] */
   cluster: (run, [size, bytes]) => run.begin(Number(size), { messageBytesMax: Number(bytes ?? 1_000_000) }),
-  /** founders SIZE: as `cluster`, but no group has been founded yet */
-  founders: (run, [size]) => run.begin(Number(size), {}, false),
-  /** elsewhere MEMBER [BY]: BY is connected to the member and belongs to a group; without BY nobody is any more */
-  elsewhere: (run, [number, by]) => {
+  /** unbootstrapped SIZE: like `cluster`, but without a group id yet */
+  unbootstrapped: (run, [size]) => run.begin(Number(size), {}, false),
+  /**
+   * existing-group MEMBER [PEER]: PEER belongs to a group and has connected; without PEER, none is connected any longer
+   */
+  "existing-group": (run, [number, by]) => {
     const member = by === undefined ? null : memberId(Number(by));
     run.cluster.input(Number(number), { kind: "founded-elsewhere", by: member });
   },
-  /** groups: which one each member insists on */
+  /** groups: prints each member's group id */
   groups: (run) => run.groups(),
-  /** quiet COMMAND…: does it and says nothing */
+  /** quiet COMMAND…: runs the command without output */
   quiet: (run, words) => run.quietly(words.join(" ")),
   /** log MEMBER TERM-OF-EACH-ENTRY…: the member restarts with this log on disk */
   log: (run, [number, ...terms]) => run.rewriteLog(Number(number), terms.map(Number)),
@@ -39,16 +41,16 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   propose: (run, [number, ...texts]) => {
     run.cluster.propose(Number(number), ...texts);
   },
-  /** deliver [KIND] [FROM>TO]: the oldest message that fits */
+  /** deliver [KIND] [FROM>TO]: delivers the oldest matching message */
   deliver: (run, words) => run.deliver(words),
-  /** settle: deliver until nothing is under way */
+  /** settle: delivers messages until none is in flight */
   settle: (run) => run.settle(),
-  /** drop [KIND] [FROM>TO]: all messages that fit */
+  /** drop [KIND] [FROM>TO]: drops all matching messages */
   drop: (run, words) => run.drop(words),
-  /** cut MEMBER…: what these exchange with the others is lost from now on */
+  /** cut MEMBER…: partitions these members from the others */
   cut: (run, numbers) => run.cut(numbers.map(Number)),
   heal: (run) => run.cut([]),
-  /** hold: writes become durable only by `persist MEMBER` from now on */
+  /** hold: from now on, writes become durable only on `persist MEMBER` */
   hold: (run) => {
     run.cluster.autoPersist = false;
   },
@@ -63,7 +65,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   read: (run, [number, id]) => {
     run.cluster.input(Number(number), { kind: "read-index", ids: [Number(id)] });
   },
-  /** add LEADER MEMBER: the member starts and is to become a learner */
+  /** add LEADER MEMBER: starts the member and adds it as a learner */
   add: (run, [leader, member]) => {
     run.cluster.join(Number(member));
     const id = memberId(Number(member));
@@ -71,31 +73,32 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   promote: (run, [leader, id]) => run.change(leader, { kind: "promote", id: memberId(Number(id)) }),
   remove: (run, [leader, id]) => run.change(leader, { kind: "remove", id: memberId(Number(id)) }),
-  /** wipe MEMBER: it starts again with an empty disk */
+  /** wipe MEMBER: restarts it with an empty disk */
   wipe: (run, [number]) => run.cluster.wipe(Number(number)),
-  /** damage MEMBER INDEX [END]: it starts again with a log that was cut there; with END it knows where that ended */
-  damage: (run, [number, index, end]) => run.cluster.damage(Number(number), Number(index), end !== undefined),
-  /** lose MEMBER INDEX: it starts again without the entries from there on, and does not know it */
+  /** corrupt MEMBER INDEX [END]: restarts it with the log truncated at INDEX; with END it knows its last entry */
+  corrupt: (run, [number, index, end]) =>
+    run.cluster.damage(Number(number), Number(index), end !== undefined),
+  /** lose MEMBER INDEX: restarts it with the entries from INDEX on silently lost */
   lose: (run, [number, index]) => run.cluster.loseEnd(Number(number), Number(index)),
-  /** gone MEMBER OTHER: its driver finds that the other's process is dead */
+  /** gone MEMBER OTHER: its driver reports that OTHER's process is dead */
   gone: (run, [number, other]) => {
     run.cluster.input(Number(number), { kind: "leader-gone", member: memberId(Number(other)) });
   },
   unreachable: (run, [number, other]) => {
     run.cluster.input(Number(number), { kind: "unreachable", member: memberId(Number(other)) });
   },
-  /** pause MEMBER [TICKS]: its process stood still for longer than its ticks say */
+  /** pause MEMBER [TICKS]: reports a process pause */
   pause: (run, [number, ticks]) => {
     run.cluster.input(Number(number), { kind: "clock-skipped", ticks: Number(ticks ?? 0) });
   },
-  /** peace TICKS: all members tick together, and everything arrives */
-  peace: (run, [ticks]) => run.peace(Number(ticks)),
+  /** run TICKS: ticks all members together and delivers all messages */
+  run: (run, [ticks]) => run.peace(Number(ticks)),
   state: (run) => run.state(),
-  /** progress LEADER: what it knows of the others */
+  /** progress LEADER: prints its followers' progress */
   progress: (run, [number]) => run.progress(Number(number)),
 };
 
-/** The script with its comments and commands kept and all output written anew. */
+/** Returns the script with its comments and commands unchanged and its output regenerated. */
 export function rerun(script: string): string {
   const run = new Interpreter();
   const lines: string[] = [];
@@ -180,7 +183,7 @@ class Interpreter {
       this.cluster.drop((message) => this.crosses(message));
       if (!this.cluster.deliverOne()) return;
     }
-    throw new Error("the cluster does not come to rest");
+    throw new Error("messages are still in flight after 1000 deliveries");
   }
 
   drop(words: readonly string[]): void {
@@ -224,8 +227,8 @@ function narrate(member: Member, output: Output): string[] {
     const of = roleChange.leader === null || roleChange.role === "leader" ? "" : ` of ${roleChange.leader}`;
     lines.push(`is ${roleChange.role}${of} in term ${roleChange.term}`);
   }
-  if (proposal !== null && !proposal.ok) lines.push(`refuses: ${proposal.reason}`);
-  if (change !== null && !change.ok) lines.push(`refuses: ${change.reason}`);
+  if (proposal !== null && !proposal.ok) lines.push(`rejects: ${proposal.reason}`);
+  if (change !== null && !change.ok) lines.push(`rejects: ${change.reason}`);
   if (membership !== null) lines.push(`is in ${showMembership(membership)}`);
   if (write !== null) lines.push(describeWrite(write));
   for (const message of output.messages) lines.push(`sends ${describe(message)}`);
@@ -235,10 +238,10 @@ function narrate(member: Member, output: Output): string[] {
   if (committed.length > 0)
     lines.push(`commits ${committed.map((one) => `${one.index}=${show(one)}`).join(" ")}`);
   if (changed !== null) lines.push(`has changed the membership to ${showMembership(changed)}`);
-  if (output.trace.some(({ event }) => event === "raft.founds-nothing")) lines.push("founds nothing");
+  if (output.trace.some(({ event }) => event === "raft.bootstrap-blocked")) lines.push("does not bootstrap");
   for (const { event, facts } of output.trace)
-    if (event === "raft.healed") lines.push(`is healed (${facts.kind})`);
-  if (output.conflict !== null) lines.push(`must end: ${output.conflict}`);
+    if (event === "raft.log-repaired") lines.push(`is repaired (${facts.kind})`);
+  if (output.conflict !== null) lines.push(`must exit: ${output.conflict}`);
   for (const read of output.reads)
     lines.push(`read ${read.id}: ${read.ok ? `at ${read.index}` : read.reason}`);
   return lines.map((line) => `${member.id} ${line}`);

@@ -1,5 +1,5 @@
-// Golden traces: each *.txt here is a story in commands, with everything that the cores did about it. With RAFT_REWRITE=1
-// the traces are written anew; a person then reads the difference.
+// Golden tests: each *.txt file contains commands and the cores' expected output. RAFT_REWRITE=1 regenerates the
+// output; review the diff afterwards.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -9,11 +9,11 @@ const folder = import.meta.dirname;
 const scripts = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 
 describe("scripts", () => {
-  it("are there", () => {
+  it("exist", () => {
     expect(scripts.length).toBeGreaterThanOrEqual(6);
   });
 
-  it.each(scripts)("%s gives the trace that is written in it", (name) => {
+  it.each(scripts)("%s produces its recorded output", (name) => {
     const path = join(folder, name);
     const written = readFileSync(path, "utf8");
     const trace = rerun(written);

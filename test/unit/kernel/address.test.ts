@@ -1,4 +1,4 @@
-// Addresses: whatever way people write one, it is the same address, or what is wrong with it is said.
+// Parsing and formatting of addresses and hosts.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -33,39 +33,39 @@ describe("an address", () => {
     ["fd00:0:0:1:2:3:4:5:7000", "[fd00::1:2:3:4:5]:7000"],
     ["[fd00::8:8000]", "[fd00::8:8000]:5050"],
     ["[::]:0", "[::]:0"],
-  ])("%j is read as %s", (text, address) => {
+  ])("%j parses as %s", (text, address) => {
     expect(read(text)).toBe(address);
   });
 
   it.each([
-    ["", "it names no host"],
-    [":5050", "it names no host"],
-    ["host:", '"" is no port'],
-    ["host:65536", '"65536" is no port from 0 to 65535'],
-    ["host:1.5", '"1.5" is no port'],
+    ["", "the host is missing"],
+    [":5050", "the host is missing"],
+    ["host:", '"" is not a port'],
+    ["host:65536", '"65536" is not a port from 0 to 65535'],
+    ["host:1.5", '"1.5" is not a port'],
     ["https://host", "not https"],
     ["zk://host:2181/mesos", "not zk"],
-    ["host:5050/state", '"5050/state" is no port'],
-    ["host/state", '"host/state" is no host'],
-    ["user@host", '"user@host" is no host'],
-    ["a,b", '"a,b" is no host'],
-    ["10.0.0", '"10.0.0" is no IPv4 address'],
-    ["10.0.0.256", '"10.0.0.256" is no IPv4 address'],
-    ["[host]:1", '"[host]" is no host'],
-    ["[::1", '"[:" is no host'],
-    ["1::2::3", '"1::2:" is no host'],
-    ["fe80::1%eth0", "one network card only"],
-  ])("%j is refused: %s", (text, why) => {
+    ["host:5050/state", '"5050/state" is not a port'],
+    ["host/state", '"host/state" is not a valid hostname'],
+    ["user@host", '"user@host" is not a valid hostname'],
+    ["a,b", '"a,b" is not a valid hostname'],
+    ["10.0.0", '"10.0.0" is not a valid IPv4 address'],
+    ["10.0.0.256", '"10.0.0.256" is not a valid IPv4 address'],
+    ["[host]:1", '"[host]" is not a valid hostname'],
+    ["[::1", '"[:" is not a valid hostname'],
+    ["1::2::3", '"1::2:" is not a valid hostname'],
+    ["fe80::1%eth0", "one network interface"],
+  ])("%j is rejected: %s", (text, why) => {
     expect(read(text)).toMatch(/^refused: ".*" is not an address of the form host:port: /);
     expect(read(text)).toContain(why);
   });
 
-  it("needs a port where there is no default", () => {
+  it("requires a port if there is no default", () => {
     expect(read("host", null)).toContain("it has no port");
     expect(read("::1:5052", null)).toBe("[::1]:5052");
   });
 
-  it("of IPv6 has one text, the one of URLs", () => {
+  it("formats IPv6 in the same canonical form as URLs", () => {
     fc.assert(
       fc.property(fc.ipV6(), fc.integer({ min: 1, max: 65_535 }), (ip, port) => {
         const { host } = new URL(`ws://[${ip}]:${port === 80 ? 81 : port}`);
@@ -76,15 +76,15 @@ describe("an address", () => {
   });
 });
 
-it("a stored address has today's text", () => {
+it("normalizes a stored address", () => {
   expect(["::1:5052", "Host:1", "", "a:b"].map(addressAsShown)).toEqual(["[::1]:5052", "host:1", "", "a:b"]);
 });
 
-it("a host has no port", () => {
+it("rejects a host with a port", () => {
   for (const text of ["0.0.0.0:5050", "[::]:5050"])
-    expect(readHost(text)).toEqual({ ok: false, error: `"${text}" has a port, which does not belong here` });
+    expect(readHost(text)).toEqual({ ok: false, error: `"${text}" must not include a port` });
 });
 
-it("a host is an IPv4 address, an IPv6 address or a name", () => {
+it("classifies a host as IPv4, IPv6 or a hostname", () => {
   expect(["10.0.0.1", "::1", "localhost", "1.2.3.4.example"].map(ipVersionOf)).toEqual([4, 6, null, null]);
 });

@@ -4,7 +4,7 @@ import { fc } from "../../support/seeded.ts";
 
 const isLess = (a: number, b: number): boolean => a < b;
 
-it("gives what it was given in order, whatever is taken out in between", () => {
+it("pops items in order under interleaved pushes and pops", () => {
   const actions = fc.array(fc.option(fc.integer({ min: 0, max: 50 }), { nil: null }), { maxLength: 200 });
   fc.assert(
     fc.property(actions, (list) => {

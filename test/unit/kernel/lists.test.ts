@@ -3,7 +3,7 @@ import { maxOf, minOf, pushAll, replaceAll } from "../../../src/kernel/lists.ts"
 
 const LONG = Array.from({ length: 500_000 }, (_, at) => at);
 
-test("lists that are too long for a call's arguments are appended and replaced", () => {
+test("appends and replaces lists that are too long to spread into a call", () => {
   const list = [-1];
   pushAll(list, LONG);
   expect([list.length, list[0], list.at(-1)]).toEqual([500_001, -1, 499_999]);
@@ -11,7 +11,7 @@ test("lists that are too long for a call's arguments are appended and replaced",
   expect([list.length, list[0], list.at(-1)]).toEqual([500_000, 499_999, 0]);
 });
 
-test("maximum and minimum agree with Math's, also of no numbers", () => {
+test("maxOf and minOf agree with Math, including for an empty list", () => {
   expect([maxOf(LONG), minOf(LONG)]).toEqual([499_999, 0]);
   expect([maxOf([]), minOf([])]).toEqual([Math.max(), Math.min()]);
   expect([maxOf([1, 2], 5), minOf([1, 2], -5)]).toEqual([5, -5]);

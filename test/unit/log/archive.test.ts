@@ -1,4 +1,4 @@
-// What compaction removes is kept, compressed, within bounds of bytes and age, and can be read like the log itself.
+// The archive retains compacted files, compresses them, enforces size and age limits, and is readable like the log.
 import zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
@@ -7,7 +7,7 @@ import type { Compressor, Log, LogRecord } from "../../../src/log/index.ts";
 import { LogDamage, openLog, openSnapshot, readLog } from "../../../src/log/index.ts";
 import { directory, entry, Machine, plain, point, smallLimits, stateAt } from "./fixture.ts";
 
-/** Without threads, so that virtual time stands still meanwhile. */
+/** Synchronous, so that virtual time does not advance during compression. */
 const gzip: Compressor = {
   suffix: ".gz",
   compress: async (piece) => new Uint8Array(zlib.gzipSync(piece)),
@@ -30,11 +30,11 @@ async function open(
   return (await machine.run(opening)).log;
 }
 
-/** What is said of the archive. */
+/** Records the archive's log events. */
 function recording(): { readonly tracer: Tracer; readonly said: string[] } {
   const said: string[] = [];
   const note = (event: string): void => {
-    if (/^log\.archive(Failed|Works)$/.test(event)) said.push(event);
+    if (/^log\.archive(Failed|Recovered)$/.test(event)) said.push(event);
   };
   return { said, tracer: { debug: note, info: note, warn: note, error: note } };
 }
@@ -43,7 +43,7 @@ function pause(machine: Machine, ms: number): Promise<void> {
   return machine.run(new Promise<void>((resolve) => void machine.clock.after(ms, resolve)));
 }
 
-/** Entries up to `last`, a snapshot at every tenth, compacted after each. */
+/** Appends entries up to `last`, with a snapshot and a compaction after every tenth. */
 async function work(machine: Machine, log: Log, first: number, last: number): Promise<void> {
   for (let index = first; index <= last; index++) {
     await machine.run(log.append({ entries: [entry(index, 1, 500)] }));
@@ -76,7 +76,7 @@ function archived(machine: Machine): string[] {
   return machine.sim.paths().filter((path) => path.includes("/archive/"));
 }
 
-it("is read from an entry on without the segments that end before it", async () => {
+it("reading from an index skips the segments that end before it", async () => {
   const machine = new Machine();
   const log = await open(machine);
   await work(machine, log, 1, 87);
@@ -89,8 +89,8 @@ it("is read from an entry on without the segments that end before it", async () 
   }
 });
 
-describe("an archive", () => {
-  it("keeps the whole history readable, compressed", async () => {
+describe("the archive", () => {
+  it("keeps the whole history readable and compressed", async () => {
     const machine = new Machine();
     await work(machine, await open(machine), 1, 60);
     const found = await records(machine);
@@ -101,7 +101,7 @@ describe("an archive", () => {
     expect(archived(machine).filter((path) => !path.endsWith(".gz"))).toEqual([]);
   });
 
-  it("keeps snapshots from which the history can be replayed", async () => {
+  it("retains snapshots from which the history can be replayed", async () => {
     const machine = new Machine();
     await work(machine, await open(machine), 1, 60);
     const points = (await records(machine)).flatMap((each) => (each.kind === "snapshot" ? [each] : []));
@@ -113,7 +113,7 @@ describe("an archive", () => {
     expect(await machine.run(reader?.read(0, 1000) as Promise<Uint8Array>)).toEqual(stateAt(point(10)));
   });
 
-  it("drops the oldest when there is too much, and snapshots that lead to nothing with it", async () => {
+  it("deletes the oldest segments and their snapshots when over the size limit", async () => {
     const machine = new Machine();
     await work(machine, await open(machine, { bytesMax: 6000 }), 1, 90);
     const bytes = archived(machine).reduce((sum, path) => sum + machine.bytesOf(path).length, 0);
@@ -126,7 +126,7 @@ describe("an archive", () => {
     expect(first?.kind === "snapshot" && first.point.index).toBeGreaterThanOrEqual((kept[0] as number) - 1);
   });
 
-  it("drops what is too old", async () => {
+  it("deletes files that exceed the age limit", async () => {
     const machine = new Machine("age", { latencyMs: { low: 1, high: 1 } });
     const log = await open(machine, { ageMsMax: 100 });
     await work(machine, log, 1, 40);
@@ -135,13 +135,13 @@ describe("an archive", () => {
     expect(indexes(await records(machine))[0]).toBeGreaterThan(20);
   });
 
-  it("of no bytes keeps nothing", async () => {
+  it("retains nothing with a size limit of zero", async () => {
     const machine = new Machine();
     await work(machine, await open(machine, { bytesMax: 0 }), 1, 60);
     expect(archived(machine)).toEqual([]);
   });
 
-  it("goes on after a crash at any moment, without a gap", async () => {
+  it("resumes without a gap after a crash at any point", async () => {
     for (let steps = 1; steps < 120; steps += 3) {
       const machine = new Machine(steps, { latencyMs: { low: 1, high: 3 } });
       const log = await open(machine);
@@ -161,7 +161,7 @@ describe("an archive", () => {
     }
   });
 
-  it("whose folder takes nothing costs history, not the log", async () => {
+  it("loses history but does not affect the log if its directory rejects files", async () => {
     const machine = new Machine();
     const log = await open(machine);
     machine.sim.failNext("rename", "/archive/");
@@ -172,7 +172,7 @@ describe("an archive", () => {
     expect(again.lastIndex).toBe(60);
   });
 
-  it("that fails costs history, not the log", async () => {
+  it("loses history but does not affect the log if it fails", async () => {
     const machine = new Machine();
     const log = await open(machine);
     machine.sim.failNext("write", "/archive/");
@@ -182,7 +182,7 @@ describe("an archive", () => {
     expect(archived(machine).filter((path) => path.endsWith(".tmp"))).toEqual([]);
   });
 
-  it("that cannot compress keeps what it is given, is tried again, and then compresses all of it", async () => {
+  it("retains files while compression fails, and compresses them on a retry", async () => {
     const machine = new Machine();
     const { said, tracer } = recording();
     const log = await open(machine, {}, tracer);
@@ -196,12 +196,12 @@ describe("an archive", () => {
     await pause(machine, 600_000);
     await machine.run(log.archived());
     expect(log.archiveHealth).toEqual({ kind: "working" });
-    expect(said).toEqual(["log.archiveFailed", "log.archiveWorks"]);
+    expect(said).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
     expect(archived(machine).filter((path) => !path.endsWith(".gz"))).toEqual([]);
     expect(indexes(await records(machine))).toEqual(upTo(60));
   });
 
-  it("that cannot compress keeps within its bytes all the same", async () => {
+  it("stays within its size limit while compression fails", async () => {
     const machine = new Machine();
     const log = await open(machine, { bytesMax: 20_000 });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
@@ -211,7 +211,7 @@ describe("an archive", () => {
     expect(bytes).toBeLessThanOrEqual(20_000);
   });
 
-  it("that can neither compress nor remove takes no more than its bytes and one file", async () => {
+  it("exceeds its size limit by at most one file while compression and removal fail", async () => {
     const machine = new Machine();
     const log = await open(machine, { bytesMax: 20_000 });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
@@ -222,7 +222,7 @@ describe("an archive", () => {
     expect(machine.segments().filter((path) => !path.includes("/archive/")).length).toBeLessThan(4);
   });
 
-  it("without space takes nothing until there is some again", async () => {
+  it("accepts no files while the disk is full", async () => {
     const machine = new Machine();
     const { said, tracer } = recording();
     const log = await open(machine, {}, tracer);
@@ -237,12 +237,12 @@ describe("an archive", () => {
     await machine.run(log.archived());
     await work(machine, log, 91, 120);
     expect(archived(machine).length).toBeGreaterThan(kept);
-    expect(said).toEqual(["log.archiveFailed", "log.archiveWorks"]);
+    expect(said).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
     expect(indexes(await records(machine)).at(-1)).toBe(120);
   });
 
   it.each(["list", "makeDirectory"] as const)(
-    "whose folder fails at the start (%s) is taken up later",
+    "recovers after its directory failed at startup (%s)",
     async (operation) => {
       const machine = new Machine();
       await work(machine, await open(machine), 1, 30);
@@ -256,7 +256,7 @@ describe("an archive", () => {
     },
   );
 
-  it("that goes on failing is tried at growing intervals, and no more once the log is closed", async () => {
+  it("retries with backoff, and stops retrying when the log is closed", async () => {
     const machine = new Machine();
     const { said, tracer } = recording();
     const log = await open(machine, {}, tracer);
@@ -273,7 +273,7 @@ describe("an archive", () => {
     expect(log.archiveHealth).toMatchObject({ tries });
   });
 
-  it("that failed once and begins anew can still be read, and replayed from behind what is missing", async () => {
+  it("can be read and replayed after a gap caused by a failure", async () => {
     const machine = new Machine();
     const log = await open(machine);
     await work(machine, log, 1, 60);
@@ -291,7 +291,7 @@ describe("an archive", () => {
     expect(found.filter(({ kind }) => kind === "damage")).toEqual([]);
   });
 
-  it("tells of a damaged file and goes on with the next", async () => {
+  it("reports a corrupt file and continues with the next", async () => {
     const machine = new Machine();
     await work(machine, await open(machine), 1, 60);
     const [first] = archived(machine).filter((path) => path.includes(".log"));

@@ -1,5 +1,4 @@
-// The commit index is kept with the writes that are made anyway; and where a damaged log ended is known whenever what
-// follows the damage can tell.
+// Persistence of the commit index, and detection of the last entry of a corrupt log.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { SECTOR_BYTES } from "../../../src/log/format.ts";
@@ -11,7 +10,7 @@ async function reopened(machine: Machine) {
 }
 
 describe("the commit index", () => {
-  it("is there again after a start: the greatest that was written, with entries or alone", async () => {
+  it("is restored as the highest value written, with or without entries", async () => {
     const machine = new Machine("commit");
     const first = await machine.open();
     expect(first.commit).toBe(0);
@@ -23,7 +22,7 @@ describe("the commit index", () => {
     expect((await reopened(machine)).commit).toBe(5);
   });
 
-  it("outlives the segments in which it was written", async () => {
+  it("survives compaction of the segments that contained it", async () => {
     const machine = new Machine("commit in segments");
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 5), commit: asIndex(5) }));
@@ -34,7 +33,7 @@ describe("the commit index", () => {
     expect((await reopened(machine)).commit).toBe(5);
   });
 
-  it("is never beyond the end of the log", async () => {
+  it("never exceeds the last index", async () => {
     const machine = new Machine("commit and cut");
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 4) }));
@@ -47,7 +46,7 @@ describe("the commit index", () => {
   });
 });
 
-describe("the end of a damaged log", () => {
+describe("the last entry of a corrupt log", () => {
   async function damaged(inTail: boolean) {
     const machine = new Machine("lost end");
     const { log } = await machine.open();
@@ -60,7 +59,7 @@ describe("the end of a damaged log", () => {
     return machine;
   }
 
-  it("is known if the damage is in front of it, also at later starts, until the member is healed", async () => {
+  it("is known if the corruption precedes it, across restarts, until the repair is complete", async () => {
     const machine = await damaged(false);
     const lost = { ...vote(2, "a", true), lostEnd: point(8, 2) };
     const { log, hardState } = await machine.open("cut");
@@ -73,7 +72,7 @@ describe("the end of a damaged log", () => {
     expect((await reopened(machine)).hardState).toEqual(vote(3, "b"));
   });
 
-  it("is not known if the last write is damaged", async () => {
+  it("is unknown if the last write is corrupt", async () => {
     const machine = await damaged(true);
     expect((await machine.open("cut")).hardState).toEqual(vote(2, "a", true));
   });

@@ -1,4 +1,4 @@
-// CRC-32C against published values and against the definition, bit by bit.
+// CRC-32C against published values and a bitwise reference implementation.
 
 import { describe, expect, it } from "vitest";
 import { crc32c } from "../../../src/log/index.ts";
@@ -25,7 +25,7 @@ describe("crc32c", () => {
     expect(crc32c(bytes, 0, bytes.length)).toBe(expected);
   });
 
-  it("agrees with its definition and can be continued", () => {
+  it("matches the bitwise reference and can be computed incrementally", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
         const at = Math.min(cut, bytes.length);

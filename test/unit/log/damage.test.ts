@@ -1,10 +1,11 @@
-// Torn tails are cut, damage is refused: no flipped bit goes unnoticed, no acknowledged entry is cut.
+// Torn writes are truncated and corruption is rejected. Every bit flip is detected, and no acknowledged entry is
+// truncated.
 import { describe, expect, it } from "vitest";
 import type { OpenedLog } from "../../../src/log/index.ts";
 import { LogDamage, readLog } from "../../../src/log/index.ts";
 import { directory, entries, entry, Machine, plain, point, stateAt, vote } from "./fixture.ts";
 
-/** Three segments of synced batches, of which the newest holds several. */
+/** Writes three segments of synced batches, with several batches in the newest. */
 async function filled(seed = "filled"): Promise<Machine> {
   const machine = new Machine(seed);
   const { log } = await machine.open();
@@ -25,7 +26,7 @@ async function opened(machine: Machine): Promise<OpenedLog | LogDamage> {
 }
 
 describe("a flipped bit", () => {
-  it("is refused wherever it is in a synced segment, and nothing is changed", async () => {
+  it("is detected anywhere in a synced segment, and the files stay unchanged", async () => {
     const machine = await filled();
     const segments = machine.segments();
     expect(segments.length).toBeGreaterThan(2);
@@ -44,7 +45,7 @@ describe("a flipped bit", () => {
     );
   });
 
-  it("is refused in a sector of zeros as well", async () => {
+  it("is detected in an all-zero sector", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [{ ...entry(1), payload: new Uint8Array(1500) }] }));
@@ -54,17 +55,17 @@ describe("a flipped bit", () => {
     expect(await opened(machine)).toBeInstanceOf(LogDamage);
   });
 
-  it("is told with file, place, reason and what to do", async () => {
+  it("is reported with the file, offset, reason and advice", async () => {
     const machine = await filled();
     const path = machine.segments()[0] as string;
     machine.sim.corrupt(path, 1100, 1);
     const damage = await opened(machine);
-    expect(damage).toMatchObject({ name: "LogDamage", file: path, offset: 1024 });
+    expect(damage).toMatchObject({ name: "LogCorruptionError", file: path, offset: 1024 });
     expect((damage as LogDamage).message).toMatch(/durable|later segment.*tepui recover/);
   });
 });
 
-/** Makes the last part of the newest segment as an interrupted write would. */
+/** Shortens the newest segment as a torn write would. */
 async function shorten(machine: Machine, bytes: number): Promise<string> {
   const path = machine.segments().at(-1) as string;
   const disk = machine.sim.mount();
@@ -74,12 +75,12 @@ async function shorten(machine: Machine, bytes: number): Promise<string> {
   return path;
 }
 
-describe("an unfinished tail", () => {
-  it.each([1, 300, 512])("is cut and reported if the file ends %i bytes early", async (missing) => {
+describe("a torn tail", () => {
+  it.each([1, 300, 512])("is truncated and reported if the file ends %i bytes early", async (missing) => {
     const machine = await filled();
     const path = await shorten(machine, missing);
     const { log, entries: kept, repaired } = await machine.open();
-    // The padding of the last batch is no loss; its first sector is.
+    // Losing only the padding of the last batch is harmless. Losing part of its first sector is not.
     expect(kept.length).toBe(missing < 400 ? 23 : 22);
     if (missing === 512) expect(repaired).toEqual([]);
     await machine.run(log.append({ entries: [entry(kept.length + 1)] }));
@@ -87,7 +88,7 @@ describe("an unfinished tail", () => {
     expect(machine.segments()).toContain(path);
   });
 
-  it("of zeros is cut and reported", async () => {
+  it("is truncated and reported if it consists of zeros", async () => {
     const machine = await filled();
     const path = machine.segments().at(-1) as string;
     const { length } = machine.bytesOf(path);
@@ -98,7 +99,7 @@ describe("an unfinished tail", () => {
     expect(repaired).toEqual([{ kind: "zerosCut", file: path, offset: length, bytes: 4096 }]);
   });
 
-  it("is cut if sectors in its middle were lost", async () => {
+  it("is truncated if sectors in its middle were lost", async () => {
     const machine = await filled();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(24, 1, 1500)] }));
@@ -114,7 +115,7 @@ describe("an unfinished tail", () => {
     ]);
   });
 
-  it("of a closed log cannot be: damage to its last records is refused", async () => {
+  it("counts as corruption in a cleanly closed log", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 2, 1, 700) }));
@@ -126,7 +127,7 @@ describe("an unfinished tail", () => {
     expect(await opened(machine)).toBeInstanceOf(LogDamage);
   });
 
-  it("that reaches back before an end that was noted as durable is refused", async () => {
+  it("counts as corruption if it starts before the recorded durable end", async () => {
     const machine = await filled();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(24)] }));
@@ -135,7 +136,7 @@ describe("an unfinished tail", () => {
     expect(await opened(machine)).toMatchObject({ why: expect.stringContaining("was durable up to byte") });
   });
 
-  it("that is a segment without a header is removed", async () => {
+  it("is removed if it is a segment without a header", async () => {
     const machine = await filled();
     const name = "0000000000000063-0000000000000018.log";
     const next = machine.segments().length + 1;
@@ -149,19 +150,19 @@ describe("an unfinished tail", () => {
 });
 
 describe("missing files", () => {
-  it("are refused in the middle of the log", async () => {
+  it("are an error in the middle of the log", async () => {
     const machine = await filled();
     await machine.run(machine.sim.mount().remove(machine.segments()[1] as string));
     expect(await opened(machine)).toBeInstanceOf(LogDamage);
   });
 
-  it("are refused at its start, unless a snapshot covers them", async () => {
+  it("are an error at the start of the log, unless a snapshot covers them", async () => {
     const machine = await filled();
     await machine.run(machine.sim.mount().remove(machine.segments()[0] as string));
-    expect(await opened(machine)).toMatchObject({ name: "LogDamage" });
+    expect(await opened(machine)).toMatchObject({ name: "LogCorruptionError" });
   });
 
-  it("are refused if all segments are gone but a snapshot is there", async () => {
+  it("are an error if there is a snapshot but no segment", async () => {
     const machine = await filled();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(3), [stateAt(point(3))]));
@@ -171,7 +172,7 @@ describe("missing files", () => {
   });
 });
 
-describe("a reader beside the writer", () => {
+describe("a concurrent reader", () => {
   async function kinds(machine: Machine): Promise<string[]> {
     const seen: string[] = [];
     const all = (async () => {
@@ -181,7 +182,7 @@ describe("a reader beside the writer", () => {
     return seen;
   }
 
-  it("sees all records in the order of writing", async () => {
+  it("sees all records in write order", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 2), hardState: vote(1) }));
@@ -189,7 +190,7 @@ describe("a reader beside the writer", () => {
     expect(await kinds(machine)).toEqual(["snapshot", "segment", "hardState", "entry", "entry"]);
   });
 
-  it("ends quietly at an unfinished tail and changes nothing", async () => {
+  it("stops at a torn tail without an error and changes nothing", async () => {
     const machine = await filled();
     const path = await shorten(machine, 512);
     const { length } = machine.bytesOf(path);
@@ -199,7 +200,7 @@ describe("a reader beside the writer", () => {
     expect(machine.bytesOf(path).length).toBe(length);
   });
 
-  it("tells of damage and stops there", async () => {
+  it("reports corruption and stops there", async () => {
     const machine = await filled();
     machine.sim.corrupt(machine.segments()[0] as string, 1600, 1);
     const seen = await kinds(machine);

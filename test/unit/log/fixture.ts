@@ -1,4 +1,4 @@
-// A log on a virtual disk, with limits so small that short histories cross segments and batches.
+// A log on a virtual disk, with limits small enough that short tests span segments and batches.
 
 import { asId, asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
@@ -58,7 +58,7 @@ export class Machine {
   }
 }
 
-/** An entry whose payload depends on index, term and length alone. */
+/** Creates an entry whose payload depends only on its index, term and length. */
 export function entry(index: number, term = 1, bytes = 20): LogEntry {
   const payload = new Uint8Array(bytes);
   for (let at = 0; at < bytes; at++) payload[at] = (index * 31 + term * 7 + at) % 251;
@@ -77,12 +77,12 @@ export function point(index: number, term = 1): LogPoint {
   return { index: asIndex(index), term: asTerm(term) };
 }
 
-/** What a snapshot of this point holds. */
+/** The content of a snapshot at this position. */
 export function stateAt({ index, term }: LogPoint, bytes = 250): Uint8Array {
   return entry(index, term, bytes).payload;
 }
 
-/** Copies, so that views of different buffers compare equal. */
+/** Copies the entries, so that views of different buffers compare equal. */
 export function plain(list: readonly LogEntry[]): { index: number; term: number; payload: number[] }[] {
   return list.map(({ index, term, payload }) => ({ index, term, payload: [...payload] }));
 }

@@ -1,4 +1,4 @@
-// The name of the group that a log belongs to: known also when the log itself is damaged or gone.
+// The group file, which survives corruption or loss of the log.
 import { describe, expect, it } from "vitest";
 import { LogDamage } from "../../../src/log/index.ts";
 import { entries, Machine, vote } from "./fixture.ts";
@@ -13,8 +13,8 @@ async function written(machine: Machine, ...names: string[]): Promise<void> {
   await machine.run(log.close());
 }
 
-describe("the group of a log", () => {
-  it("is what was written last", async () => {
+describe("the group id of a log", () => {
+  it("is the last value written", async () => {
     const machine = new Machine();
     expect((await machine.open()).group).toBeUndefined();
     await written(new Machine());
@@ -23,7 +23,7 @@ describe("the group of a log", () => {
     expect((await other.open()).group).toBe(TWO);
   });
 
-  it("is the one before or the one after a crash at any moment", async () => {
+  it("is either the old or the new value after a crash at any point", async () => {
     const seen = new Set<string | undefined>();
     for (let steps = 0; steps < 20; steps++) {
       const machine = new Machine(steps, { latencyMs: { low: 1, high: 2 } });
@@ -37,7 +37,7 @@ describe("the group of a log", () => {
     expect(seen).toEqual(new Set([ONE, TWO]));
   });
 
-  it("is known of a log that is damaged", async () => {
+  it("is known even if the log is corrupt", async () => {
     const machine = new Machine();
     await written(machine, ONE);
     const [segment] = machine.segments();
@@ -46,7 +46,7 @@ describe("the group of a log", () => {
     expect([opened.hardState.healing, opened.group]).toEqual([true, ONE]);
   });
 
-  it("makes an empty folder one that has lost everything", async () => {
+  it("marks an otherwise empty directory as having lost its data", async () => {
     const machine = new Machine();
     await written(machine, ONE);
     const disk = machine.sim.mount();
@@ -56,7 +56,7 @@ describe("the group of a log", () => {
     await expect(machine.open()).rejects.toThrow(/belongs to group 1111/);
   });
 
-  it("that cannot be read is not known, and harms nothing", async () => {
+  it("is ignored if it is unreadable", async () => {
     for (const at of [0, 8, 9, 10, 200, 510]) {
       const machine = new Machine();
       await written(machine, ONE);

@@ -1,5 +1,5 @@
-// Logs of every released format version, as that version's own code wrote them (test/histories): they are
-// read, replayed and gone on with for ever, to the same states: nothing in expected.json is ever changed.
+// Logs written by every released format version (test/histories) must stay readable, appendable, and replay to the same
+// states. Never change expected.json.
 import { cp, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ interface Expected {
   readonly hardState: { readonly term: number; readonly votedFor: string };
   readonly snapshot: number;
   readonly kinds: readonly string[];
-  /** Of the state after an entry, by the format in which its snapshot is written and index. */
+  /** State digests, by snapshot format and entry index. */
   readonly digests: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
@@ -32,7 +32,7 @@ async function expectedOf(version: string): Promise<Expected> {
   return JSON.parse(await readFile(join(folder, version, "expected.json"), "utf8")) as Expected;
 }
 
-/** Opening a log writes to it. */
+/** Works on a copy, because opening a log writes to it. */
 async function withCopy(version: string, action: (copy: string) => Promise<void>): Promise<void> {
   const copy = await mkdtemp(join(tmpdir(), "tepui-history-"));
   try {
@@ -43,7 +43,7 @@ async function withCopy(version: string, action: (copy: string) => Promise<void>
   }
 }
 
-it("there is a history of every version of the log and of events", async () => {
+it("there is a history for every log and event format version", async () => {
   const all = await Promise.all(versions.map(expectedOf));
   expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2]);
   expect(new Set(all.map(({ eventFormat }) => eventFormat))).toEqual(
@@ -56,13 +56,13 @@ it("there is a history of every version of the log and of events", async () => {
   );
 });
 
-it("the newest history holds every kind of event that there is", async () => {
+it("the newest history contains every event kind", async () => {
   const expected = await Promise.all(versions.map(expectedOf));
   expect(expected.at(-1)?.kinds).toEqual(Object.keys(EVENT_KINDS).sort());
 });
 
 describe.each(versions)("the history %s", (version) => {
-  it("holds every kind of event that its version knew, and is replayed to the same states as ever", async () => {
+  it("contains every event kind of its version and replays to the expected states", async () => {
     const expected = await expectedOf(version);
     const kinds = new Set<string>();
     let last = { index: 0, term: 0 };
@@ -89,7 +89,7 @@ describe.each(versions)("the history %s", (version) => {
     expect(found.digestsCompared).toBe(1);
   });
 
-  it("is opened and gone on with", async () => {
+  it("can be opened and appended to", async () => {
     const expected = await expectedOf(version);
     await withCopy(version, async (copy) => {
       const disk = createNodeDisk(copy);

@@ -1,5 +1,5 @@
-// Random histories on a disk that loses power at any moment, against the model: what was acknowledged is there, what
-// was never written is not, and what was in flight is there up to some point in the order of the calls.
+// Runs random operations with random power failures against a model. Acknowledged writes survive, unwritten data never
+// appears, and a prefix of the inflight writes survives.
 
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
@@ -80,16 +80,16 @@ const commands: fc.WeightedArbitrary<Command>[] = [
 const command = fc.oneof(...commands);
 const commandOrRot = fc.oneof(...commands, { weight: 3, arbitrary: rot });
 
-/** Plays commands against a log and its model. */
+/** Runs commands against a log and its model. */
 class History {
   readonly #machine: Machine;
   #opened: OpenedLog;
-  /** What the last start found. */
+  /** The state recovered at the last start. */
   #found: State;
   /** Changes since then, in order, and how many of them are acknowledged. */
   #changes: Change[] = [];
   #acknowledged = 0;
-  /** Every entry that was ever given to the log, as index, term and length. */
+  /** Every entry ever appended, as index, term and length. */
   readonly #written = new Set<string>();
   #snapshotsBegun: LogPoint[] = [];
   #snapshotAcknowledged: SnapshotMeta | undefined;
@@ -126,7 +126,7 @@ class History {
     else await this.#check();
   }
 
-  /** One bit anywhere, then the end of the process: the next start may find that something durable is gone. */
+  /** Flips one bit and kills the process, so the next start may find corruption. */
   async #rot({ file, at, bit, power }: Extract<Command, { kind: "rot" }>): Promise<void> {
     this.#mayRot = true;
     const { sim } = this.#machine;
@@ -135,7 +135,10 @@ class History {
     await this.restart(power ? "crash" : "kill");
   }
 
-  /** What was acknowledged may be gone, but not the vote, and nothing is invented; then a leader makes it good. */
+  /**
+   * Acknowledged entries may be lost, but the vote must survive and no entry may be invented. Then simulates the
+   * leader's repair.
+   */
   async #checkHealing(): Promise<void> {
     const { snapshot, entries, hardState, log } = this.#opened;
     const acknowledged = this.#changes.slice(0, this.#acknowledged).reduce(apply, this.#found);
@@ -202,7 +205,7 @@ class History {
     this.#outstanding = [];
   }
 
-  /** Lets a call run to its end, or for some steps and then cuts the power. */
+  /** Runs a call to completion, or cuts the power after some steps. */
   async #runOrCrash(call: Promise<void>, stepsMax: number): Promise<void> {
     let ended = false;
     const settled = call.then(
@@ -266,7 +269,7 @@ class History {
     expect(this.#failed).toBe(true);
   }
 
-  /** Compares what a start gave with the model, and goes on from there. */
+  /** Compares the recovered state with the model, and continues from it. */
   async #check(): Promise<void> {
     const { snapshot, entries, hardState, log } = this.#opened;
     this.#checkSnapshot(snapshot);
@@ -290,7 +293,7 @@ class History {
   }
 
   #checkSnapshot(snapshot: SnapshotMeta | undefined): void {
-    // A damaged one may be passed over: the entries since an older one are there, as is checked after this.
+    // A corrupt snapshot may be skipped. The entries since an older one are checked below.
     if (this.#opened.repaired.some(({ kind }) => kind === "snapshotSkipped")) return;
     expect(snapshot?.index ?? 0).toBeGreaterThanOrEqual(this.#snapshotAcknowledged?.index ?? 0);
     if (snapshot === undefined) return;
@@ -306,8 +309,8 @@ class History {
   }
 
   /**
-   * The state after some number of changes, at least all acknowledged ones, that looks like this. The hard state may be
-   * ahead of the entries, never behind.
+   * Finds the model state that matches, including at least all acknowledged changes. The hard state may be ahead of the
+   * entries, but never behind.
    */
   #matching(found: string, hardState: HardState, snapshot: LogPoint | undefined): State {
     let state = this.#found;
@@ -324,7 +327,7 @@ class History {
       candidates.push(essence(candidate, snapshot));
       if (candidates.at(-1) !== found) continue;
       first ??= candidate;
-      // More than one may look like this behind a snapshot: which it is counts if that snapshot decays.
+      // Several states may match after the snapshot. The difference matters if that snapshot is corrupted later.
       if (this.#opened.entries.every(({ index, term }) => termAt(candidate, index) === term))
         return candidate;
     }
@@ -334,7 +337,7 @@ class History {
   }
 }
 
-/** Votes of a history are never changed within a term. */
+/** These tests never change a vote within a term. */
 function isReached(found: HardState, wanted: HardState): boolean {
   if (found.term !== wanted.term) return found.term > wanted.term;
   return found.votedFor === wanted.votedFor || wanted.votedFor === null;
@@ -354,14 +357,14 @@ describe("a log on a disk that loses power", () => {
   const preallocateBytes = fc.constantFrom(0, 2048);
   const size = { minLength: 5, maxLength: 60, size: "max" } as const;
 
-  it("keeps what it acknowledged and invents nothing", async () => {
+  it("retains acknowledged entries and invents none", async () => {
     await fc.assert(fc.asyncProperty(fc.integer(), preallocateBytes, fc.array(command, size), playAll), {
       numRuns: 200,
     });
   });
 
-  it("and rots as well, keeps its vote, and all it acknowledged unless it says that it is healing", async () => {
-    // What is behind a snapshot is told apart only when that snapshot decays.
+  it("retains its vote under bit rot, and either all acknowledged entries or the repair flag", async () => {
+    // Entries before a snapshot become visible only if that snapshot is corrupted.
     const append = { kind: "append", count: 1, back: 0, newTerm: true, bytes: 0 } as const;
     const snapshot = { kind: "snapshot", at: 0, steps: Number.POSITIVE_INFINITY } as const;
     const decay = { kind: "rot", file: 422_372_791, at: 0, bit: 0, power: false } as const;

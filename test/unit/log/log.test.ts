@@ -1,4 +1,4 @@
-// What the log promises to those who append, and what it does after a restart.
+// The log's guarantees on append and after a restart.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { LogFailure } from "../../../src/log/index.ts";
@@ -13,7 +13,7 @@ describe("a new log", () => {
 });
 
 describe("append", () => {
-  it("gives back entries and hard state after a restart", async () => {
+  it("returns entries and hard state after a restart", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 3), hardState: vote(1, "a") }));
@@ -37,7 +37,7 @@ describe("append", () => {
     expect(plain((await machine.open()).entries)).toEqual(plain([entry(1)]));
   });
 
-  it("replaces the end of the log, also when it began in an earlier segment", async () => {
+  it("replaces a suffix, even one that starts in an earlier segment", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     for (let index = 1; index <= 12; index++)
@@ -49,7 +49,7 @@ describe("append", () => {
     expect(opened.log.lastIndex).toBe(4);
   });
 
-  it("lets all that wait share one write and one sync", async () => {
+  it("batches concurrent appends into one write and one fsync", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     const before = machine.bytesOf(machine.segments()[0] as string).length;
@@ -58,7 +58,7 @@ describe("append", () => {
     expect(machine.bytesOf(machine.segments()[0] as string).length).toBe(before + 512);
   });
 
-  it("resolves only after the sync", async () => {
+  it("resolves only after the fsync", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     machine.sim.stall();
@@ -74,7 +74,7 @@ describe("append", () => {
     expect(log.pendingBytes).toBe(0);
   });
 
-  it("spreads what does not fit into one batch, in order", async () => {
+  it("splits a large append across batches, in order", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 9, 1, 1400), hardState: vote(1) }));
@@ -82,7 +82,7 @@ describe("append", () => {
     expect(plain(opened.entries)).toEqual(plain(entries(1, 9, 1, 1400)));
   });
 
-  it("takes programmer errors for what they are", async () => {
+  it("throws on invalid arguments", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 3, 2), hardState: vote(2, "a") }));
@@ -102,8 +102,8 @@ describe("append", () => {
   });
 });
 
-describe("bounds in bytes", () => {
-  it("no batch is larger than its limit, whatever is appended at once", async () => {
+describe("size limits", () => {
+  it("no batch exceeds its limit, however much is appended at once", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     const sizes: number[] = [];
@@ -120,7 +120,7 @@ describe("bounds in bytes", () => {
     expect(Math.max(...sizes)).toBeLessThanOrEqual(smallLimits.batchBytesMax as number);
   });
 
-  it("more than may wait for the disk is the caller's error, who can see how much waits", async () => {
+  it("exceeding the pending bytes limit throws, and pendingBytes shows the current amount", async () => {
     const machine = new Machine("pending", { syncLatencyMs: { low: 5, high: 5 } }, { pendingBytesMax: 4000 });
     const { log } = await machine.open();
     const first = log.append({ entries: [entry(1, 1, 1400), entry(2, 1, 1400)] });
@@ -133,7 +133,7 @@ describe("bounds in bytes", () => {
 });
 
 describe("a closed log", () => {
-  it("has made all durable and takes nothing more", async () => {
+  it("has made all appends durable and rejects new ones", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     const appended = log.append({ entries: [entry(1)] });
@@ -145,7 +145,7 @@ describe("a closed log", () => {
 });
 
 describe("a disk that fails", () => {
-  it.each(["write", "sync"] as const)("ends the log at the first failed %s", async (operation) => {
+  it.each(["write", "sync"] as const)("stops the log at the first failed %s", async (operation) => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(1)] }));
@@ -158,7 +158,7 @@ describe("a disk that fails", () => {
     expect(plain((await machine.open()).entries).slice(0, 1)).toEqual(plain([entry(1)]));
   });
 
-  it("makes durable what a failed sync left in the cache before it hands it out", async () => {
+  it("rewrites data that a failed fsync left in the page cache before returning it", async () => {
     for (let seed = 0; seed < 20; seed++) {
       const machine = new Machine(seed);
       const { log } = await machine.open();
@@ -171,7 +171,7 @@ describe("a disk that fails", () => {
     }
   });
 
-  it("stops on a full disk and goes on after a restart with room", async () => {
+  it("stops the log when full, and the log resumes after a restart with free space", async () => {
     const machine = new Machine("full", { capacityBytes: 3000 + 4608 });
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(1)] }));
@@ -205,16 +205,16 @@ describe("compact", () => {
     expect(opened.entries.at(-1)?.index).toBe(20);
   });
 
-  it("refuses to delete what no snapshot covers", async () => {
+  it("refuses to delete entries that no snapshot covers", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 3) }));
-    expect(() => log.compact(asIndex(2))).toThrow("only what a snapshot covers");
+    expect(() => log.compact(asIndex(2))).toThrow("no snapshot covers");
   });
 });
 
 describe("resetTo", () => {
-  it("drops entries that a leader's snapshot goes beyond", async () => {
+  it("discards all entries if the leader's snapshot is ahead of them", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     for (let index = 1; index <= 9; index++)
@@ -229,7 +229,7 @@ describe("resetTo", () => {
     expect(opened.log.termAt(asIndex(50))).toBe(2);
   });
 
-  it("keeps the entries after a snapshot that the log agrees with", async () => {
+  it("retains the entries after a snapshot that matches the log", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 6, 2) }));
@@ -248,7 +248,7 @@ describe("resetTo", () => {
     expect((await machine.open()).entries).toEqual([]);
   });
 
-  it("may come after an append of a new leader below the snapshot that has arrived", async () => {
+  it("can follow a new leader's append below the received snapshot", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 6, 2) }));
@@ -262,7 +262,7 @@ describe("resetTo", () => {
     expect(plain((await machine.open()).entries)).toEqual(plain([entry(21, 4)]));
   });
 
-  it("is done by the next start if the process ended before it", async () => {
+  it("is completed at startup if the process crashed before it", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 3) }));

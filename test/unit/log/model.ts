@@ -1,5 +1,5 @@
-// A deliberately simple reference of the log: a list of changes, each acknowledged or not. After a restart the log must
-// be what some number of the changes in order give, all acknowledged ones among them.
+// A reference model of the log as a list of changes. After a restart, the log must equal a prefix of that list that
+// includes all acknowledged changes.
 import type { HardState, LogEntry, LogPoint } from "../../../src/log/index.ts";
 import { plain, vote } from "./fixture.ts";
 
@@ -10,7 +10,7 @@ export type Change =
 
 export interface State {
   readonly hardState: HardState;
-  /** The index before the first entry that is known, and its term. */
+  /** The position before the first known entry. */
   readonly base: { readonly index: number; readonly term: number };
   readonly entries: readonly LogEntry[];
 }
@@ -33,14 +33,14 @@ export function apply(state: State, change: Change): State {
   return { ...state, entries: [...kept, change.entry] };
 }
 
-/** What a start makes of a state and the newest snapshot: entries that do not lead up to it are dropped. */
+/** Returns the state after recovery: entries that do not match the newest snapshot are discarded. */
 export function withSnapshot(state: State, snapshot: LogPoint | undefined): State {
   if (snapshot === undefined || termAt(state, snapshot.index) === snapshot.term) return state;
   if (snapshot.index < state.base.index) return state;
   return { ...state, base: { ...snapshot }, entries: [] };
 }
 
-/** The entries that a restart must give back: all after the snapshot. */
+/** The entries after the snapshot, which a restart must return. */
 export function essence(state: Pick<State, "entries">, snapshot: LogPoint | undefined): string {
   const after = state.entries.filter((entry) => entry.index > (snapshot?.index ?? 0));
   return JSON.stringify(plain(after));

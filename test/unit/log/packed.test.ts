@@ -1,4 +1,4 @@
-// Packed bytes come back as they were, and no changed or missing byte goes unnoticed.
+// Chunked compression round-trips, and detects any changed or missing byte.
 import zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { compressors } from "../../../src/host/compression.ts";
@@ -27,8 +27,8 @@ function bytesOf(length: number): Uint8Array {
   return new Uint8Array(length).map((_, at) => (at * at) % 251);
 }
 
-describe.each(compressors())("bytes packed as $suffix", (compressor) => {
-  it("come back, whatever the chunks", async () => {
+describe.each(compressors())("bytes compressed as $suffix", (compressor) => {
+  it("round-trip with any chunk sizes", async () => {
     const lengths = fc.array(fc.oneof(fc.nat(100), fc.integer({ min: mebibyte - 2, max: mebibyte + 2 })), {
       maxLength: 3,
     });
@@ -42,7 +42,7 @@ describe.each(compressors())("bytes packed as $suffix", (compressor) => {
     );
   });
 
-  it("are refused if any bit is flipped or the end is missing", async () => {
+  it("are rejected if any bit is flipped or the end is missing", async () => {
     const whole = await packed(compressor, [bytesOf(700), bytesOf(mebibyte)]);
     for (let at = 0; at < whole.length; at += Math.max(1, Math.floor(whole.length / 150))) {
       const flipped = whole.slice();
@@ -53,7 +53,7 @@ describe.each(compressors())("bytes packed as $suffix", (compressor) => {
   });
 });
 
-it("a frame of zstd behind the pieces' heads is what the format says", async () => {
+it("zstd frames follow the chunk headers as the format specifies", async () => {
   const [best] = compressors();
   const whole = await packed(best, [bytesOf(100)]);
   const view = new DataView(whole.buffer, whole.byteOffset, whole.byteLength);

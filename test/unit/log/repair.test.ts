@@ -1,5 +1,5 @@
-// Damage with peers to make it good: what follows the place is put aside, the member is marked as healing before that,
-// and its vote is never lost to one bad sector.
+// Log repair: the repair flag is set, the data after the corruption is quarantined, and one bad sector never loses the
+// vote.
 
 import { describe, expect, it } from "vitest";
 import { asTerm } from "../../../src/kernel/ids.ts";
@@ -8,7 +8,7 @@ import { crc32c, LogDamage, openLog } from "../../../src/log/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { directory, entries, entry, Machine, plain, point, smallLimits, stateAt, vote } from "./fixture.ts";
 
-/** Several segments, a snapshot of the first entries, a vote; killed after the last acknowledgement. */
+/** Writes several segments, a snapshot and a vote, then kills the process. */
 async function filled(last = 23): Promise<Machine> {
   const machine = new Machine("filled");
   const { log } = await machine.open();
@@ -35,7 +35,7 @@ function setAside(machine: Machine): string[] {
   return machine.sim.paths().filter((path) => path.endsWith(".damaged"));
 }
 
-/** Entries from the first on, each with the content it was given. */
+/** True if the entries start at index 1 and have their original content. */
 function isPrefix(opened: OpenedLog): boolean {
   return opened.entries.every((each, at) => {
     const written = entry(at + 1, 1, (at + 1) % 3 === 0 ? 900 : 60);
@@ -43,8 +43,8 @@ function isPrefix(opened: OpenedLog): boolean {
   });
 }
 
-describe("damage in the middle", () => {
-  it("is refused unless the caller has peers", async () => {
+describe("corruption in the middle of the log", () => {
+  it("is rejected unless repair is requested", async () => {
     const machine = await filled();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
@@ -52,7 +52,7 @@ describe("damage in the middle", () => {
     expect(machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]])).toEqual(before);
   });
 
-  it("is cut: the entries before it stay, the vote stays, the member heals", async () => {
+  it("is truncated, retaining earlier entries and the vote, and sets the repair flag", async () => {
     const machine = await filled();
     const [, second] = machine.segments();
     machine.sim.corrupt(second as string, 1300, 8);
@@ -65,7 +65,7 @@ describe("damage in the middle", () => {
     expect(setAside(machine).length).toBeGreaterThan(1);
   });
 
-  it("is healed by what a leader sends, until Raft says that it is over", async () => {
+  it("keeps the repair flag set during appends until Raft clears it", async () => {
     const machine = await filled();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     const { log } = await machine.open("cut");
@@ -82,7 +82,7 @@ describe("damage in the middle", () => {
     expect(healed.entries.length).toBe(23);
   });
 
-  it("asks the caller, who sees the entries before it and the snapshot", async () => {
+  it("calls the repair callback with the earlier entries and the snapshot", async () => {
     const machine = await filled();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     let seen: unknown;
@@ -101,7 +101,7 @@ describe("damage in the middle", () => {
     expect(seen).toEqual([machine.segments()[1], true, 4]);
   });
 
-  it("that takes a whole segment away is cut as well", async () => {
+  it("is also truncated if a whole segment is missing", async () => {
     const machine = await filled();
     const [first, second, third] = machine.segments();
     await machine.run(machine.sim.mount().remove(second as string));
@@ -112,7 +112,7 @@ describe("damage in the middle", () => {
     expect(machine.segments()).not.toContain(third);
   });
 
-  it("that takes the first segment away goes back to the snapshot", async () => {
+  it("falls back to the snapshot if the first segment is missing", async () => {
     const machine = await filled();
     await machine.run(machine.sim.mount().remove(machine.segments()[0] as string));
     const opened = await machine.open("cut");
@@ -124,7 +124,7 @@ describe("damage in the middle", () => {
     expect(plain((await machine.open()).entries)).toEqual(plain([entry(5, 3)]));
   });
 
-  it("keeps no more of what was put aside than the limit says", async () => {
+  it("retains no more quarantined files than the limit", async () => {
     const machine = await filled();
     for (let round = 0; round < 12; round++) {
       machine.sim.corrupt(machine.segments()[0] as string, 520, 1);
@@ -135,8 +135,8 @@ describe("damage in the middle", () => {
   });
 });
 
-describe("a damaged snapshot", () => {
-  it("without which the entries lead nowhere makes the member begin again, healing", async () => {
+describe("a corrupt snapshot", () => {
+  it("empties the log and sets the repair flag if the entries depend on it", async () => {
     const machine = await filled();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(20), [stateAt(point(20))]));
@@ -151,7 +151,7 @@ describe("a damaged snapshot", () => {
     expect(opened.log.lastIndex).toBe(0);
   });
 
-  it("is passed over for an older one that the log goes on from", async () => {
+  it("is skipped in favor of an older one that the log continues", async () => {
     const machine = await filled();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(9), [stateAt(point(9))]));
@@ -169,7 +169,7 @@ describe("a damaged snapshot", () => {
 describe("the hard state", () => {
   const file = `${directory}/hard-state`;
 
-  it("survives damage of any one sector of its file and of the log's newest record of it", async () => {
+  it("survives corruption of any one sector of its file and of the log's newest record of it", async () => {
     for (const at of [20, 4096 + 20]) {
       const machine = await filled();
       machine.sim.corrupt(file, at, 4);
@@ -182,7 +182,7 @@ describe("the hard state", () => {
     expect((await machine.open("cut")).hardState).toEqual(vote(3, "b", true));
   });
 
-  it("is made whole again by a start", async () => {
+  it("is rewritten at startup", async () => {
     const machine = await filled();
     machine.sim.corrupt(file, 20, 4);
     await machine.open();
@@ -191,18 +191,18 @@ describe("the hard state", () => {
     expect((await machine.open()).hardState).toEqual(vote(3, "b"));
   });
 
-  it("that is lost in both places is never guessed", async () => {
+  it("is never guessed if both copies are lost", async () => {
     const machine = await filled();
     const newest = machine.segments().at(-1) as string;
     machine.sim.corrupt(newest, machine.bytesOf(newest).length - 500, 4);
     machine.sim.corrupt(file, 20, 4);
-    await expect(machine.open("cut")).rejects.toThrow(/must not come back under its name/);
+    await expect(machine.open("cut")).rejects.toThrow(/must not rejoin under the same name/);
     const salvaged = await machine.open("salvage");
     expect(salvaged.hardState.healing).toBe(true);
     expect(salvaged.entries.length).toBe(23);
   });
 
-  it("of a newer version is refused, whatever else is there", async () => {
+  it("is always rejected if it has a newer version", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     await machine.run(log.append({ hardState: vote(3, "b") }));
@@ -219,13 +219,13 @@ describe("the hard state", () => {
     await expect(machine.open("salvage")).rejects.toThrow("version 2");
   });
 
-  it("may be missing from a folder of the first format as long as the log is whole", async () => {
+  it("does not need its file if the log is intact", async () => {
     const machine = await filled();
     await machine.run(machine.sim.mount().remove(file));
     expect((await machine.open()).hardState).toEqual(vote(3, "b"));
   });
 
-  it("remembers what a segment that vanished held", async () => {
+  it("survives the loss of the segment that contained it", async () => {
     const machine = await filled();
     for (const path of machine.segments()) await machine.run(machine.sim.mount().remove(path));
     expect(await refused(machine)).toBeInstanceOf(LogDamage);
@@ -235,8 +235,8 @@ describe("the hard state", () => {
   });
 });
 
-describe("a member whose disk rots in one place", () => {
-  it("keeps its vote, and has every acknowledged entry or is healing", async () => {
+describe("a member with bit rot in one place", () => {
+  it("retains its vote, and has either every acknowledged entry or the repair flag", async () => {
     const places = fc.record({ file: fc.nat(), at: fc.nat(), bit: fc.nat(7), power: fc.boolean() });
     await fc.assert(
       fc.asyncProperty(places, async ({ file, at, bit, power }) => {
@@ -259,7 +259,7 @@ describe("a member whose disk rots in one place", () => {
     );
   });
 
-  it("is healing after a crash at any moment of the repair", async () => {
+  it("has the repair flag after a crash at any point of the repair", async () => {
     const clean = await filled();
     const target = clean.segments()[1] as string;
     for (let steps = 0; ; steps++) {

@@ -1,4 +1,4 @@
-// Snapshots: whole or not there, the newest two kept, readable in order and at random, every byte checked.
+// Snapshots are atomic, checksummed and readable at any offset. The newest two are retained.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import type { Log } from "../../../src/log/index.ts";
@@ -27,7 +27,7 @@ async function content(machine: Machine, log: Log): Promise<number[]> {
 }
 
 describe("a snapshot", () => {
-  it.each([0, 1, 99, 100, 101, 1000])("of %i bytes comes back after a crash", async (bytes) => {
+  it.each([0, 1, 99, 100, 101, 1000])("of %i bytes survives a crash", async (bytes) => {
     const machine = new Machine(bytes);
     const log = await logWith(machine, 5);
     const state = stateAt(point(4), bytes);
@@ -39,7 +39,7 @@ describe("a snapshot", () => {
     expect(await content(machine, opened.log)).toEqual([...state]);
   });
 
-  it("can be read at random", async () => {
+  it("can be read at any offset", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     const state = stateAt(point(5), 730);
@@ -59,7 +59,7 @@ describe("a snapshot", () => {
     }
   });
 
-  it("can be read to its end though newer ones replace it", async () => {
+  it("stays readable after newer ones replace it", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     await machine.run(log.writeSnapshot(point(1), [stateAt(point(1), 400)]));
@@ -71,7 +71,7 @@ describe("a snapshot", () => {
     expect([...read]).toEqual([...stateAt(point(1), 400)]);
   });
 
-  it("leaves nothing behind if its source fails, and the log goes on", async () => {
+  it("leaves no file if its source fails, and the log keeps working", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     async function* broken(): AsyncGenerator<Uint8Array> {
@@ -83,7 +83,7 @@ describe("a snapshot", () => {
     await machine.run(log.append({ entries: [entry(6)] }));
   });
 
-  it("that was interrupted is removed by the next start", async () => {
+  it("is removed at startup if it was interrupted", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     const sink = await machine.run(log.beginSnapshotReceive(point(5)));
@@ -96,7 +96,7 @@ describe("a snapshot", () => {
 });
 
 describe("a snapshot received from a leader", () => {
-  it("takes chunks in order, passes over repeated ones and ignores gaps", async () => {
+  it("accepts chunks in order and ignores duplicates and gaps", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
     const state = stateAt(point(70, 3), 500);
@@ -111,7 +111,7 @@ describe("a snapshot received from a leader", () => {
     expect(log.lastIndex).toBe(70);
   });
 
-  it("can be given up", async () => {
+  it("can be aborted", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 2);
     const sink = await machine.run(log.beginSnapshotReceive(point(9)));
@@ -121,8 +121,8 @@ describe("a snapshot received from a leader", () => {
   });
 });
 
-describe("a damaged snapshot", () => {
-  it("is never given out, whichever bit is flipped", async () => {
+describe("a corrupt snapshot", () => {
+  it("is never returned, whichever bit is flipped", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     await machine.run(log.writeSnapshot(point(4), [stateAt(point(4))]));
@@ -137,7 +137,7 @@ describe("a damaged snapshot", () => {
     }
   });
 
-  it("is passed over for an older one if the entries since are there, else refused", async () => {
+  it("is skipped for an older one if the later entries exist, and is an error otherwise", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     for (const index of [2, 4]) await machine.run(log.writeSnapshot(point(index), [stateAt(point(index))]));
@@ -151,7 +151,7 @@ describe("a damaged snapshot", () => {
     await expect(machine.open()).rejects.toBeInstanceOf(LogDamage);
   });
 
-  it("found while it is read rejects the read", async () => {
+  it("rejects the read that detects it", async () => {
     const machine = new Machine();
     const log = await logWith(machine, 5);
     await machine.run(log.writeSnapshot(point(4), [stateAt(point(4))]));

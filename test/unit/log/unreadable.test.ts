@@ -1,4 +1,4 @@
-// The device gives an error for what it should read: that place is damage like any other, and is healed like any other.
+// Media errors are treated and repaired like any other corruption.
 import { expect, test } from "vitest";
 import type { Disk, DiskFile } from "../../../src/kernel/ports.ts";
 import {
@@ -31,11 +31,11 @@ interface BadPlace {
   readonly path: string;
   readonly from: number;
   readonly to: number;
-  /** Reads that fail before it can be read again; for ever unless given. */
+  /** The number of reads that fail. Unlimited by default. */
   times?: number;
 }
 
-/** The disk with a place that cannot be read. What is written, renamed or cut off there is good again. */
+/** Wraps the disk with an unreadable range. Writing, renaming or truncating clears it. */
 function withBadPlace(disk: Disk, bad: BadPlace, code: string): Disk {
   let gone = false;
   const check = (path: string, from: number, to: number): void => {
@@ -79,7 +79,7 @@ function segmentOf(machine: Machine, at: number): string {
   return path;
 }
 
-test("a place in a segment is cut with what follows it, and the member heals", async () => {
+test("an unreadable block truncates the log there and sets the repair flag", async () => {
   for (const [at, from] of [
     [1, 4096],
     [1, 0],
@@ -99,7 +99,7 @@ test("a place in a segment is cut with what follows it, and the member heals", a
   }
 });
 
-test("also at the very end, where it might have been an unfinished write", async () => {
+test("an unreadable block at the very end is not treated as a torn write", async () => {
   const machine = await filled();
   const path = segmentOf(machine, -1);
   const from = Math.floor((machine.bytesOf(path).length - 1) / 512) * 512;
@@ -107,7 +107,7 @@ test("also at the very end, where it might have been an unfinished write", async
   expect(opened.hardState.healing).toBe(true);
 });
 
-test("a cluster's only voter refuses and changes nothing", async () => {
+test("a cluster's only voter refuses to start and changes nothing", async () => {
   const machine = await filled();
   const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
   const opening = open(machine, { path: segmentOf(machine, 1), from: 600, to: 601 }, "refuse");
@@ -115,14 +115,14 @@ test("a cluster's only voter refuses and changes nothing", async () => {
   expect(machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]])).toEqual(before);
 });
 
-test("a read that succeeds when it is tried again is no damage", async () => {
+test("a read that succeeds on retry is not corruption", async () => {
   const machine = await filled();
   const bad = { path: segmentOf(machine, 1), from: 600, to: 601, times: 2 };
   const { hardState, entries, repaired } = await open(machine, bad, "refuse");
   expect([hardState, entries.at(-1)?.index, repaired]).toEqual([vote(3, "b"), LAST, []]);
 });
 
-test("a snapshot that cannot be read is passed over for the one before and the entries", async () => {
+test("an unreadable snapshot is skipped in favor of the previous one", async () => {
   const machine = await filled();
   const path = machine.sim.paths().findLast((name) => name.endsWith(".snap")) ?? "";
   const { snapshot, hardState, repaired } = await open(machine, { path, from: 0, to: 64 }, "refuse");
@@ -130,7 +130,7 @@ test("a snapshot that cannot be read is passed over for the one before and the e
   expect(repaired).toMatchObject([{ kind: "snapshotSkipped", file: path }]);
 });
 
-test("one slot of the hard state that cannot be read loses no vote", async () => {
+test("one unreadable hard state slot does not lose the vote", async () => {
   for (const from of [0, 4096]) {
     const machine = await filled();
     const { hardState } = await open(machine, { path: "log/hard-state", from, to: from + 512 }, "refuse");
@@ -138,13 +138,13 @@ test("one slot of the hard state that cannot be read loses no vote", async () =>
   }
 });
 
-test("an error that says nothing of the medium is no damage", async () => {
+test("an error other than a media error is not corruption", async () => {
   const machine = await filled();
   const bad = { path: segmentOf(machine, 1), from: 600, to: 601 };
   await expect(open(machine, bad, "cut", "EMFILE")).rejects.toBeInstanceOf(LogFailure);
 });
 
-test("tools say where it is", async () => {
+test("readLog reports the unreadable offset", async () => {
   const machine = await filled();
   const bad = { path: segmentOf(machine, 1), from: 4096, to: 4097 };
   const disk = withBadPlace(machine.sim.mount(), bad, "EIO");

@@ -22,7 +22,7 @@ it.each([
   bytes.writeUInt32LE(crc32c(bytes, 0, SECTOR_BYTES - 4), SECTOR_BYTES - 4);
   await writeFile(path, bytes);
   await expect(openLog({ disk: createNodeDisk(dir), directory: "log" })).rejects.toMatchObject({
-    name: "UnsupportedLogFormat",
+    name: "UnsupportedLogFormatError",
     message: expect.stringContaining(advice),
   });
   expect(bytes.equals(await readFile(path))).toBe(true);

@@ -1,4 +1,4 @@
-// The least clock that can drive a virtual disk: it jumps to the next timer whenever everything else waits.
+// A minimal clock for a virtual disk. It jumps to the next timer whenever nothing else can run.
 import { asMillis } from "../../../src/kernel/ids.ts";
 import type { Clock } from "../../../src/kernel/ports.ts";
 
@@ -31,7 +31,7 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** Runs one timer, the earliest, after all pending promises. False if there is none. */
+  /** Runs the earliest timer after all pending promises. Returns false if there is none. */
   async step(): Promise<boolean> {
     await new Promise((resolve) => setImmediate(resolve));
     const next = this.#due.toSorted((a, b) => a.at - b.at || a.order - b.order)[0];
@@ -42,7 +42,7 @@ export class VirtualClock implements Clock {
     return true;
   }
 
-  /** Runs timers until the promise settles; throws if it cannot any more. */
+  /** Runs timers until the promise settles. Throws if it never can. */
   async until<Value>(promise: Promise<Value>): Promise<Value> {
     let settled = false;
     const watch = (): void => {

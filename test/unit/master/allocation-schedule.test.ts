@@ -1,4 +1,4 @@
-// When allocation cycles run: by a clock that is moved by hand.
+// The scheduling of allocation cycles, on a manual clock.
 import { describe, expect, it } from "vitest";
 import { asMillis } from "../../../src/kernel/ids.ts";
 import { AllocationSchedule, type SliceDone } from "../../../src/master/allocation-schedule.ts";
@@ -11,7 +11,7 @@ import {
 
 const INTERVAL_MS = 1_000;
 
-/** A clock, and what it did when. */
+/** A manual clock that records when slices run. */
 class Rig {
   now = 0;
   readonly slices: number[] = [];
@@ -61,7 +61,7 @@ class Rig {
 const quick: SliceDone = { tookMs: 0, offers: 0, isUnderWay: false };
 
 describe("allocation cycles", () => {
-  it("come soon after what asks for them, one for all that asks in the meantime", () => {
+  it("start soon after a request, and coalesce requests", () => {
     const rig = new Rig(() => quick);
     rig.run(500);
     for (let count = 0; count < 100; count++) rig.schedule.ask();
@@ -69,7 +69,7 @@ describe("allocation cycles", () => {
     expect(rig.slices).toEqual([500 + ALLOCATION_GAP_MS]);
   });
 
-  it("leave a multiple of their own length to the rest of the work", () => {
+  it("pause for a multiple of their own duration", () => {
     const rig = new Rig(() => ({ ...quick, tookMs: 50 }));
     rig.run(10_000, () => rig.schedule.ask());
     const share = (rig.slices.length * 50) / 10_000;
@@ -77,7 +77,7 @@ describe("allocation cycles", () => {
     expect(share).toBeLessThanOrEqual(1 / ALLOCATION_REST_FACTOR);
   });
 
-  it("make a bounded number of offers in a second, however often a framework that takes none asks for them again", () => {
+  it("limit the offer rate, however often a framework declines and revives", () => {
     for (const agents of [10, 1_000, 5_000, 50_000]) {
       let left = agents;
       const offered: { readonly time: number; readonly offers: number }[] = [];
@@ -95,13 +95,13 @@ describe("allocation cycles", () => {
     }
   });
 
-  it("rest no longer than the allocation interval, however many offers they have made", () => {
+  it("never pause for longer than the allocation interval", () => {
     const rig = new Rig(() => ({ ...quick, offers: 1_000_000 }));
     rig.run(3 * INTERVAL_MS, () => rig.schedule.ask());
     expect(rig.slices).toHaveLength(3);
   });
 
-  it("go on until they are over, and then begin anew if something has asked since they began", () => {
+  it("run to completion, then restart if requested meanwhile", () => {
     const ends = [true, true, false, false];
     const rig = new Rig(() => ({ ...quick, isUnderWay: ends.shift() ?? false }));
     rig.schedule.ask();
@@ -112,7 +112,7 @@ describe("allocation cycles", () => {
     expect(rig.slices).toHaveLength(4);
   });
 
-  it("are tried again if there was too much else to do, also in the middle", () => {
+  it("are retried after overload, even in mid-cycle", () => {
     const answers = [{ ...quick, isUnderWay: true }, "refused", "refused", quick] as const;
     let at = 0;
     const rig = new Rig(() => answers[at++] ?? quick);
@@ -121,7 +121,7 @@ describe("allocation cycles", () => {
     expect(rig.slices).toHaveLength(4);
   });
 
-  it("are asked for once while a slice waits to be made; none comes after the end of leading", () => {
+  it("schedule only one slice at a time, and none after stop", () => {
     const rig = new Rig(() => "nothing yet");
     rig.schedule.ask();
     rig.run(1_000, () => rig.schedule.ask());

@@ -1,4 +1,4 @@
-// What an ACCEPT leaves of an offer is offered again at once, unless the framework has refused it for a time.
+// Resources that an ACCEPT leaves unused are offered again immediately, unless they are filtered.
 import { expect, test } from "vitest";
 import { NO_RESOURCES, type Resources } from "../../../src/allocator/resources.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
@@ -7,7 +7,7 @@ import type { EventOf } from "../../../src/state/events.ts";
 
 const rest: Resources = [{ name: "cpus", meta: "", value: { kind: "scalar", millis: 500 } }];
 
-test("an ACCEPT asks for a round of offers if something is left that is not refused", () => {
+test("an ACCEPT triggers allocation if it leaves unfiltered resources", () => {
   const accepted: EventOf<"OffersAccepted"> = {
     kind: "OffersAccepted",
     frameworkId: asId("f"),

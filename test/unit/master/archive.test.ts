@@ -1,5 +1,4 @@
-// Masters whose log has small segments, with an archive: what compaction takes out of the log can be replayed all the
-// same, by the program that checks a log at rest.
+// Masters with small segments and an archive. The offline log verifier can replay compacted history.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -10,7 +9,7 @@ import type { Compressor } from "../../../src/log/index.ts";
 import { MasterCluster, type Member } from "./cluster.ts";
 import { subscribe } from "./pipeline-rig.ts";
 
-/** Without threads, so that virtual time stands still meanwhile. */
+/** Synchronous, so that virtual time does not advance during compression. */
 const gzip: Compressor = {
   suffix: ".gz",
   compress: async (piece) => new Uint8Array(zlib.gzipSync(piece)),
@@ -48,7 +47,7 @@ function archived(member: Member): string[] {
   return member.disk.paths().filter((path) => path.includes("/archive/"));
 }
 
-/** What is on the member's disk, checked and replayed from end to end. */
+/** Verifies and replays everything on the member's disk. */
 async function verified({ disk }: Member): Promise<Verified> {
   const folder = await mkdtemp(join(tmpdir(), "archive-"));
   folders.push(folder);
@@ -59,7 +58,7 @@ async function verified({ disk }: Member): Promise<Verified> {
   return verifyLog(folder);
 }
 
-test("all that was ever committed can be replayed on every member, whichever was down meanwhile", async () => {
+test("every member can replay all committed entries, whichever member was down", async () => {
   const cluster = await started(1e9, 1e9);
   await work(cluster, "first", 60);
   const [down] = cluster.followers();
@@ -85,7 +84,7 @@ test("all that was ever committed can be replayed on every member, whichever was
   }
 });
 
-test("an archive that fails is seen in its master's status, costs the log nothing, and catches up when it can", async () => {
+test("a failing archive appears in the master's status, does not affect the log, and recovers", async () => {
   const cluster = await started(1e9);
   const leader = cluster.leader();
   for (let i = 0; i < 10_000; i++) leader.disk.failNext("write", "/archive/");
@@ -107,7 +106,7 @@ test("an archive that fails is seen in its master's status, costs the log nothin
   expect(archived(leader).filter((path) => !path.endsWith(".gz"))).toEqual([]);
 });
 
-test("an archive that has lost its oldest segments can be replayed from a snapshot in it", async () => {
+test("an archive without its oldest segments can be replayed from an archived snapshot", async () => {
   const bytesMax = 24 * 1024;
   const cluster = await started(bytesMax);
   await work(cluster, "s", 300);
@@ -126,7 +125,7 @@ test("an archive that has lost its oldest segments can be replayed from a snapsh
   }
 });
 
-test("a member that was brought back by a snapshot has a hole in its history, and what is on both sides of it can be replayed", async () => {
+test("a member that caught up by snapshot can replay its history on both sides of the gap", async () => {
   const cluster = await started(1e9);
   await work(cluster, "first", 60);
   const [down] = cluster.followers();

@@ -1,10 +1,10 @@
-// A master's member of the Raft group goes on while the thread that decides is busy, but not for ever.
+// The Raft thread keeps running while the main thread is busy, up to a timeout.
 import { expect, test } from "vitest";
 import { DECIDER_SILENT_MS_MAX } from "../../../src/master/limits.ts";
 import { MasterCluster } from "./cluster.ts";
 import { subscribe } from "./pipeline-rig.ts";
 
-test("a leader that is busy for seconds leads on, and answers what came meanwhile", async () => {
+test("a leader that is busy for seconds stays the leader and then handles queued commands", async () => {
   const cluster = new MasterCluster(3);
   await cluster.start();
   const leader = cluster.leader();
@@ -18,7 +18,7 @@ test("a leader that is busy for seconds leads on, and answers what came meanwhil
   expect(leader.master.status().term).toBe(term);
 });
 
-test("one that does not get on hands leadership over, and follows when it does", async () => {
+test("a leader with an unresponsive main thread transfers leadership, and follows once it recovers", async () => {
   const cluster = new MasterCluster(3);
   await cluster.start();
   const old = cluster.leader();

@@ -1,5 +1,5 @@
-// At which entries checkpoints are due: the same on every replica, whether it has seen the log from its beginning or from
-// the newest checkpoint on.
+// Checkpoints fall due at the same indexes on every replica, whether it started from the beginning or from a
+// checkpoint.
 
 import { describe, expect, it } from "vitest";
 import { asId, asIndex } from "../../../src/kernel/ids.ts";
@@ -19,7 +19,7 @@ interface Entry {
 
 const state = createClusterState();
 
-/** Indexes at which checkpoints are due, for entries whose indexes have gaps where Raft's own are. */
+/** Returns the indexes at which checkpoints are due. Gaps in the indexes stand for Raft's internal entries. */
 function dueAt(
   entries: readonly (Entry & { readonly index: number })[],
   interval: number,
@@ -47,17 +47,17 @@ describe("a checkpoint is due", () => {
     expect(dueAt(entries(35, { bytes: 1, events: 1 }), 10)).toEqual([10, 20, 30]);
   });
 
-  it("at the next entry with events where the multiple is an entry of Raft's", () => {
+  it("at the next entry with events if the multiple is an internal entry", () => {
     const some = entries(35, { bytes: 1, events: 1 }).filter(({ index }) => index !== 10 && index !== 11);
     expect(dueAt(some, 10)).toEqual([12, 20, 30]);
   });
 
-  it("before that, when many bytes or events have come since the last", () => {
+  it("earlier after many bytes or events", () => {
     expect(dueAt(entries(9, { bytes: CHECKPOINT_BYTES / 4, events: 1 }), 1_000)).toEqual([4, 8]);
     expect(dueAt(entries(9, { bytes: 1, events: CHECKPOINT_EVENTS / 2 }), 1_000)).toEqual([2, 4, 6, 8]);
   });
 
-  it("with a large state only where the events pass a power of two no less than its parts", () => {
+  it("for a large state, only when the event count passes a multiple of its size rounded up to a power of two", () => {
     const parts = CHECKPOINT_SMALL_STATE_PARTS + 1;
     const each = { bytes: 1, events: 65_536 / 4 };
     expect(dueAt(entries(13, each), 2, parts)).toEqual([4, 8, 12]);
@@ -65,7 +65,7 @@ describe("a checkpoint is due", () => {
     expect(dueAt(entries(13, each), 2, parts - 1)).toEqual([2, 4, 6, 8, 10, 12]);
   });
 
-  it("with a large state at the same entries also for replicas that once were out of step", () => {
+  it("for a large state, at the same entries on replicas that were out of step", () => {
     const parts = CHECKPOINT_SMALL_STATE_PARTS + 1;
     const all = entries(2_000, { bytes: 1, events: 1_000 });
     const inStep = dueAt(all, 20, parts);

@@ -1,4 +1,4 @@
-// Checkpoints on their way to the disk: after the commit, one at a time, with rests, and their digests told when known.
+// Checkpoints are written after their commit, one at a time and with pauses, and report their digests.
 import { describe, expect, test } from "vitest";
 import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { Checkpoints } from "../../../src/master/checkpoints.ts";
@@ -18,7 +18,7 @@ class Rig {
   readonly digests: [number, string][] = [];
   readonly saved: { readonly index: number; bytes: Uint8Array | null }[] = [];
   readonly failures: unknown[] = [];
-  /** A newer snapshot has come: nobody takes the chunks. */
+  /** Simulates a newer snapshot, so that the chunks are never read. */
   overtaken = false;
   broken = false;
 
@@ -37,7 +37,10 @@ class Rig {
     );
   }
 
-  /** One more entry, which brings a framework. @returns the digest of the state after it */
+  /**
+   * Applies an entry that adds a framework.
+   * @returns the digest of the resulting state
+   */
   entry(): string {
     const index = asIndex(this.replica.index() + 1);
     this.replica.applyEntry(index, payloadOf(index));
@@ -73,7 +76,7 @@ function subscribed(number: number): Event {
 }
 
 describe("a checkpoint", () => {
-  test("waits for the commit of its entry, and is of the state there though the state goes on", async () => {
+  test("waits for its entry to commit and captures the state at that entry", async () => {
     const rig = new Rig(1);
     const expected = rig.entry();
     rig.checkpoints.due(false);
@@ -90,7 +93,7 @@ describe("a checkpoint", () => {
     expect(rig.digests).toEqual([[1, expected]]);
   });
 
-  test("that is packed at once has its digest told at the commit", async () => {
+  test("reports its digest at the commit if it was encoded at once", async () => {
     const rig = new Rig(256);
     const expected = rig.entry();
     rig.checkpoints.due(true);
@@ -99,7 +102,7 @@ describe("a checkpoint", () => {
     expect(rig.digests).toEqual([[1, expected]]);
   });
 
-  test("that is being packed is not disturbed: those due meanwhile are passed over, the next one is taken", async () => {
+  test("makes checkpoints that fall due during its encoding be skipped", async () => {
     const rig = new Rig(1);
     rig.entry();
     rig.checkpoints.due(true);
@@ -116,7 +119,7 @@ describe("a checkpoint", () => {
     expect(rig.digests.map(([index]) => index)).toEqual([1, 3]);
   });
 
-  test("of a follower gives way to a newer one of the same turn, that of a leader does not", () => {
+  test("is replaced by a newer one in the same tick on a follower, but not on a leader", () => {
     for (const [committed, index] of [
       [true, 2],
       [false, 1],
@@ -131,7 +134,7 @@ describe("a checkpoint", () => {
     }
   });
 
-  test("that may never be committed is dropped, and so is one that a restored snapshot covers", async () => {
+  test("is dropped if it may never commit or a restored snapshot covers it", async () => {
     const rig = new Rig(1);
     rig.entry();
     rig.checkpoints.due(false);
@@ -148,7 +151,7 @@ describe("a checkpoint", () => {
     expect(rig.saved.map(({ index }) => index)).toEqual([2]);
   });
 
-  test("whose chunks nobody takes has no digest, and the next one is taken", async () => {
+  test("has no digest if its chunks are never read, and does not block the next one", async () => {
     const rig = new Rig(1);
     rig.entry();
     rig.overtaken = true;
@@ -164,7 +167,7 @@ describe("a checkpoint", () => {
     expect(rig.digests).toEqual([[2, expected]]);
   });
 
-  test("that cannot be written is a failure", async () => {
+  test("reports a failure if it cannot be written", async () => {
     const rig = new Rig(1);
     rig.entry();
     rig.broken = true;

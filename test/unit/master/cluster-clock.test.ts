@@ -1,4 +1,4 @@
-// The cluster's own clock on one master: it goes on from what it has seen, and no wall clock moves it.
+// The cluster clock continues from observed timestamps and ignores the wall clock.
 import { expect, test } from "vitest";
 import { asMillis } from "../../../src/kernel/ids.ts";
 import { ClusterClock } from "../../../src/master/cluster-clock.ts";
@@ -17,7 +17,7 @@ class Machine {
   }
 }
 
-test("a cluster that begins takes the time of the wall clock once, and then counts what passes", () => {
+test("a new cluster reads the wall clock once and then counts elapsed time", () => {
   const machine = new Machine();
   expect(machine.clock.now()).toBe(1_700_000_000_000);
   machine.wall -= 3_600_000;
@@ -27,7 +27,7 @@ test("a cluster that begins takes the time of the wall clock once, and then coun
   expect(machine.clock.now()).toBe(1_700_000_000_250);
 });
 
-test("time since the newest entry of another leader counts; reading old entries again changes nothing", () => {
+test("counts the time since another leader's newest entry, and ignores replayed entries", () => {
   const machine = new Machine();
   machine.clock.seen(asMillis(5_000));
   machine.pass(700);
@@ -35,7 +35,7 @@ test("time since the newest entry of another leader counts; reading old entries 
   expect(machine.clock.now()).toBe(5_700);
 });
 
-test("a leader's own entries cost no time, however many there are", () => {
+test("does not drift however many entries the leader writes", () => {
   const machine = new Machine();
   machine.clock.seen(asMillis(5_000));
   for (let entry = 0; entry < 10_000; entry++) {
@@ -45,7 +45,7 @@ test("a leader's own entries cost no time, however many there are", () => {
   expect(Math.abs(machine.clock.now() - 8_000)).toBeLessThanOrEqual(1);
 });
 
-test("the clock never goes back behind an entry", () => {
+test("is never earlier than an entry's timestamp", () => {
   const machine = new Machine();
   let last = 0;
   for (let entry = 0; entry < 10_000; entry++) {

@@ -1,4 +1,4 @@
-// Whole masters on one virtual clock: the real log on virtual disks, the real Raft over a network in memory.
+// Complete masters on one virtual clock: the real log on virtual disks, and real Raft over an in-memory network.
 
 import { asId, type MemberId, type Term } from "../../../src/kernel/ids.ts";
 import { type Clock, silentTracer, type Timer } from "../../../src/kernel/ports.ts";
@@ -15,7 +15,7 @@ import { MemoryNetwork } from "../raft/support/memory-network.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 import { settings } from "../state/cluster.ts";
 
-/** What a master has said to its sink. */
+/** Records a master's calls to its effect sink. */
 export class Ear implements EffectSink {
   readonly effects: Effect[] = [];
   readonly words: string[] = [];
@@ -33,7 +33,7 @@ export class Ear implements EffectSink {
   }
 }
 
-/** Time as a thread sees it that can be kept busy: what is due meanwhile runs afterwards. */
+/** The clock of a thread that can be blocked. Timers that fall due meanwhile run afterwards. */
 class ThreadClock implements Clock {
   private readonly clock: Clock;
   private waiting: (() => void)[] | null = null;
@@ -79,7 +79,7 @@ export interface Member {
   ear: Ear;
   fatal: string[];
   up: boolean;
-  /** Of the thread that decides. */
+  /** The main thread's clock. */
   thread: ThreadClock;
   die(): void;
 }
@@ -88,9 +88,9 @@ export class MasterCluster {
   readonly clock = new VirtualClock();
   readonly network = new MemoryNetwork(this.clock);
   readonly members: Member[] = [];
-  /** What is set on a member about offers; asked whenever the member asks. */
+  /** Each member's configured allocation policy. */
   readonly policies: Map<string, () => Policy> = new Map();
-  /** Member, warning and settings, of warnings about settings. */
+  /** Logged warnings about settings: member, message and setting names. */
   readonly warned: string[] = [];
   private readonly size: number;
   private readonly tuning: MasterOptions["tuning"];
@@ -118,11 +118,11 @@ export class MasterCluster {
 
   leader(): Member {
     const leader = this.leaderOrNone();
-    if (leader === undefined) throw new Error("nobody leads");
+    if (leader === undefined) throw new Error("no leader");
     return leader;
   }
 
-  /** A member other than that one leads. */
+  /** True if another member is the leader. */
   isLedByOther(member: Member): boolean {
     return this.members.some((other) => other !== member && other.up && other.master.status().ready);
   }
@@ -139,7 +139,7 @@ export class MasterCluster {
     return this.within(member.master.submit(command));
   }
 
-  /** All members that are up have applied all that any has committed. */
+  /** Waits until all running members have applied all committed entries. */
   async quiet(): Promise<void> {
     await this.clock.until(() => {
       const statuses = this.members.filter(({ up }) => up).map(({ master }) => master.status());
@@ -148,7 +148,7 @@ export class MasterCluster {
     });
   }
 
-  /** The state's digest on each member that is up. */
+  /** The state digest of each running member. */
   digests(): string[] {
     return this.members.filter(({ up }) => up).map(({ master }) => digest(master.state()));
   }

@@ -1,4 +1,4 @@
-// The log as Raft's storage: what is saved or received comes back after a start, membership and all.
+// The log as Raft's storage. Saved and received snapshots survive a restart with their membership.
 import { expect, test } from "vitest";
 import { asId, asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
@@ -34,7 +34,7 @@ class Host {
     return this.run(openLog({ disk, directory: "log", tracer: silentTracer }).then(LogStorage.open));
   }
 
-  /** All bytes of the newest snapshot, read in pieces. */
+  /** Reads the whole newest snapshot in chunks. */
   async snapshotBytes(storage: LogStorage, piece: number): Promise<Uint8Array> {
     const parts: number[] = [];
     for (;;) {
@@ -65,7 +65,7 @@ async function withEntries(host: Host, count: number): Promise<LogStorage> {
   return storage;
 }
 
-test("a saved snapshot comes back with its membership and the entries after it", async () => {
+test("a saved snapshot is recovered with its membership and the later entries", async () => {
   const host = new Host("saved");
   const storage = await withEntries(host, 5);
   await host.run(storage.writeSnapshot(meta(3), [new Uint8Array([1, 2]), new Uint8Array([3])]));
@@ -76,7 +76,7 @@ test("a saved snapshot comes back with its membership and the entries after it",
   expect(recovered.hardState).toEqual({ term: 1, votedFor: "m1", healing: false });
 });
 
-test("the bytes of a snapshot, sent in pieces, make the same snapshot on another member", async () => {
+test("a snapshot sent in chunks is identical on the receiving member", async () => {
   const leader = new Host("leader");
   const from = await withEntries(leader, 5);
   const content = Uint8Array.from({ length: 1_000 }, (_, i) => i % 251);
@@ -96,7 +96,7 @@ test("the bytes of a snapshot, sent in pieces, make the same snapshot on another
   expect((await follower.open()).recovered.snapshot).toEqual(meta(5));
 });
 
-test("snapshots of two members have one digest if their bytes are the same, and only then", async () => {
+test("two members' snapshots have the same digest exactly if their bytes are equal", async () => {
   const digests: (string | undefined)[] = [];
   for (const [name, content] of [
     ["one", 1],
@@ -113,7 +113,7 @@ test("snapshots of two members have one digest if their bytes are the same, and 
   expect(digests[0]).not.toBe(digests[2]);
 });
 
-test("a snapshot that is given up leaves the one before", async () => {
+test("an aborted snapshot leaves the previous one in place", async () => {
   const host = new Host("given up");
   const storage = await withEntries(host, 5);
   await host.run(storage.writeSnapshot(meta(2), [new Uint8Array([9])]));
@@ -125,7 +125,7 @@ test("a snapshot that is given up leaves the one before", async () => {
   expect(await host.snapshotBytes(storage, 16)).toEqual(before);
 });
 
-test("a newer snapshot is read from its first byte, though an older one was being read", async () => {
+test("a newer snapshot can be read while an older one is open", async () => {
   const host = new Host("newer");
   const storage = await withEntries(host, 5);
   await host.run(storage.writeSnapshot(meta(2), [new Uint8Array(100).fill(1)]));
@@ -135,7 +135,7 @@ test("a newer snapshot is read from its first byte, though an older one was bein
   expect(bytes.subarray(decodeMembership(bytes).end)).toEqual(new Uint8Array(100).fill(2));
 });
 
-test("a snapshot that is kept can be read to its end though newer ones have come, and not after that", async () => {
+test("a pinned snapshot stays readable after newer ones arrive, until it is released", async () => {
   const host = new Host("kept");
   const storage = await withEntries(host, 6);
   const save = async (index: number, kept: readonly number[]): Promise<void> => {
@@ -161,7 +161,7 @@ test("a snapshot that is kept can be read to its end though newer ones have come
   await host.run(storage.close());
 });
 
-test("what a new leader appends below a snapshot that has just arrived is kept out of its way until the reset", async () => {
+test("a new leader can append below a received snapshot before the log is reset", async () => {
   for (const crashes of [false, true]) {
     const host = new Host(`arrived ${crashes}`);
     const storage = await withEntries(host, 3);

@@ -1,5 +1,5 @@
-// Masters together: what is committed is everywhere the same, what a deposed leader had ahead is thrown away, and
-// nobody is left without an answer.
+// Several masters: committed state is identical everywhere, a deposed leader discards uncommitted state, and every
+// command gets an outcome.
 import { describe, expect, test } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { digest } from "../../../src/state/snapshot.ts";
@@ -16,7 +16,7 @@ function fatal(cluster: MasterCluster): string[] {
   return cluster.members.flatMap((member) => member.fatal);
 }
 
-test("commands are answered after their commit and every member has the same state", async () => {
+test("commands resolve after their commit, and all members have the same state", async () => {
   const cluster = await started(3);
   for (let i = 0; i < 5; i++) {
     expect((await cluster.submit(subscribe(`s${i}`))).kind).toBe("done");
@@ -26,7 +26,7 @@ test("commands are answered after their commit and every member has the same sta
   expect(cluster.leader().master.state().frameworks.size).toBe(5);
 });
 
-test("a follower sends to the leader, and says once who leads", async () => {
+test("a follower redirects to the leader, and reports the leader once", async () => {
   const cluster = await started(3);
   await cluster.clock.advance(5_000);
   const leader = cluster.leader();
@@ -37,7 +37,7 @@ test("a follower sends to the leader, and says once who leads", async () => {
   }
 });
 
-test("a leader that is cut off answers everybody, and forgets what it had ahead of the log", async () => {
+test("a partitioned leader resolves all commands and discards its uncommitted state", async () => {
   const cluster = await started(3);
   await cluster.submit(subscribe("before"));
   const old = cluster.leader();
@@ -70,7 +70,7 @@ test("a deposed leader whose log was compacted away is rebuilt from the new lead
   expect(fatal(cluster)).toEqual([]);
 });
 
-test("a member that starts again has the state of snapshot and log", async () => {
+test("a restarted member recovers its state from the snapshot and the log", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 10 });
   for (let i = 0; i < 25; i++) await cluster.submit(subscribe(`s${i}`));
   await cluster.quiet();
@@ -96,7 +96,7 @@ test("replicas record and compare digests at every interval", async () => {
   expect(fatal(cluster)).toEqual([]);
 });
 
-test("a replica whose state differs ends with both digests", async () => {
+test("a replica with a diverged state exits and reports both digests", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 10 });
   await cluster.submit(subscribe("s"));
   await cluster.quiet();
@@ -108,7 +108,7 @@ test("a replica whose state differs ends with both digests", async () => {
   expect(fatal(cluster)).toHaveLength(1);
 });
 
-test("many large commands at once neither stop the leader nor change what followers see", async () => {
+test("many large concurrent commands do not stop the leader, and followers get the same state", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 4, raft: { uncommittedBytesMax: 2_000_000 } });
   const leader = cluster.leader();
   const all = Array.from({ length: 40 }, (_, i) => leader.master.submit(subscribe(`s${i}`, 250_000)));
@@ -120,7 +120,7 @@ test("many large commands at once neither stop the leader nor change what follow
   expect(fatal(cluster)).toEqual([]);
 });
 
-test("stop answers all that waits, in the midst of a rebuild too", async () => {
+test("stop resolves all pending commands, even during a rebuild", async () => {
   const cluster = await started(3);
   const old = cluster.leader();
   cluster.isolate(old);
@@ -133,7 +133,7 @@ test("stop answers all that waits, in the midst of a rebuild too", async () => {
   expect(old.fatal).toEqual([]);
 });
 
-test("a leader that stops hands over, and its data directory can be opened again", async () => {
+test("a stopping leader transfers leadership, and its data directory can be reopened", async () => {
   const cluster = await started(3);
   await cluster.submit(subscribe("s"));
   const old = cluster.leader();
@@ -145,7 +145,7 @@ test("a leader that stops hands over, and its data directory can be opened again
   expect(new Set(cluster.digests()).size).toBe(1);
 });
 
-test("history gives the committed events, which replayed give the state", async () => {
+test("history returns the committed events, which replay to the state", async () => {
   const cluster = await started(1);
   for (let i = 0; i < 3; i++) await cluster.submit(subscribe(`s${i}`));
   const { master } = cluster.leader();
@@ -164,10 +164,10 @@ test("history gives the committed events, which replayed give the state", async 
   expect(digest(master.state())).toBe(cluster.digests()[0]);
 });
 
-describe("checkpoints that are packed in many slices", () => {
+describe("checkpoints that are encoded in many slices", () => {
   const tuning = { snapshotIntervalEntries: 10, snapshotChunkUnits: 1 };
 
-  test("are taken, recorded and compared while commands go on", async () => {
+  test("are taken, recorded and compared while commands continue", async () => {
     const cluster = await started(3, tuning);
     for (let i = 0; i < 120; i++) await cluster.submit(subscribe(`s${i}`));
     await cluster.clock.advance(3_000);
@@ -179,7 +179,7 @@ describe("checkpoints that are packed in many slices", () => {
     expect(fatal(cluster)).toEqual([]);
   });
 
-  test("end a replica whose state differs", async () => {
+  test("stop a replica whose state has diverged", async () => {
     const cluster = await started(3, tuning);
     await cluster.submit(subscribe("s"));
     await cluster.quiet();
@@ -191,7 +191,7 @@ describe("checkpoints that are packed in many slices", () => {
     expect(fatal(cluster)).toHaveLength(1);
   });
 
-  test("are what a member starts from, and what a deposed leader is rebuilt from", async () => {
+  test("are used to restart a member and to rebuild a deposed leader", async () => {
     const cluster = await started(3, { ...tuning, raft: { trailingEntriesMax: 0 } });
     const old = cluster.leader();
     let done = 0;

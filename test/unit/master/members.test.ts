@@ -1,4 +1,4 @@
-// What a master tells of the members, and what comes of the orders of an operator while commands are decided.
+// The member list, and membership changes and leadership transfers under load.
 import { expect, test } from "vitest";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";
 import type { RemoteMember } from "../../../src/master/consensus/remote-member.ts";
@@ -22,7 +22,7 @@ async function started(size: number): Promise<MasterCluster> {
   return cluster;
 }
 
-test("members are told with addresses and kind; only the leader knows how far the others are", async () => {
+test("lists members with addresses and kind, and only the leader reports progress", async () => {
   const cluster = await started(3);
   await cluster.quiet();
   const leader = cluster.leader();
@@ -42,7 +42,7 @@ test("members are told with addresses and kind; only the leader knows how far th
     expect(master.members().every(({ progress }) => progress === null)).toBe(true);
 });
 
-test("leadership goes where it is sent, and no command is left without an answer or kills the process", async () => {
+test("transfers leadership to the target, and every concurrent command gets an outcome", async () => {
   const cluster = await started(3);
   for (let round = 0; round < 5; round++) {
     const old = cluster.leader();
@@ -62,7 +62,7 @@ test("leadership goes where it is sent, and no command is left without an answer
   expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
 });
 
-test("orders that make no sense are refused, and who does not lead says so", async () => {
+test("rejects invalid requests, and requests to a non-leader", async () => {
   const cluster = await started(3);
   const leader = cluster.leader();
   const [follower] = cluster.followers();
@@ -81,7 +81,7 @@ test("orders that make no sense are refused, and who does not lead says so", asy
   expect(leader.master.members().find(({ id }) => id === m9)).toMatchObject({ kind: "learner", ...contact });
 });
 
-test("a removed member is told no more, also by those who were started with it", async () => {
+test("does not list a removed member, even on masters that have it in their flags", async () => {
   const cluster = await started(3);
   const [gone] = cluster.followers();
   if (gone === undefined) throw new Error("no follower");
@@ -96,7 +96,7 @@ test("a removed member is told no more, also by those who were started with it",
     expect(member.master.members().map(({ id }) => id)).toEqual(rest);
 });
 
-test("a founder knows when those in its flags could found a second cluster beside the one that has grown", () => {
+test("detects when the initial members could bootstrap a second cluster", () => {
   const outgrown = (founders: readonly string[], voters: readonly string[]): boolean => {
     const membership = { ...votersOnly(voters.map((id) => asId<MemberId>(id))) };
     const node = { status: () => ({ membership }) } as unknown as RemoteMember;

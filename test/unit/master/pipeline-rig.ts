@@ -1,4 +1,4 @@
-// A pipeline over a real replica and a log that is a list: the test says when entries are committed.
+// A pipeline with a real replica and an in-memory log. The test decides when entries commit.
 import { asId, asIndex, asTerm, type LogIndex } from "../../../src/kernel/ids.ts";
 import { Pipeline, type PipelineOptions } from "../../../src/master/pipeline.ts";
 import { createReplica, type Replica } from "../../../src/master/replica.ts";
@@ -13,18 +13,18 @@ import { frameworkSpec, settings } from "../state/cluster.ts";
 export class PipelineRig {
   readonly clock = new VirtualClock();
   readonly replica: Replica = createReplica(this.clock, () => undefined);
-  /** Payloads in the order of their indexes; the first has index 1. */
+  /** Payloads in index order, starting at 1. */
   readonly log: Uint8Array[] = [];
-  /** Digest of the state at each entry, when it was proposed. */
+  /** The state digest at each entry, taken when it was proposed. */
   readonly digests: string[] = [];
-  /** What came out, in order: effects and outcomes by the name of their command. */
+  /** Effects and outcomes in order, labeled by command. */
   readonly out: string[] = [];
   readonly effects: Effect[] = [];
   readonly failures: unknown[] = [];
   readonly pipeline: Pipeline;
-  /** False while the log is known to take nothing. */
+  /** The result of `acceptsProposals`. */
   accepts = true;
-  /** The log takes nothing. */
+  /** Makes `propose` return null. */
   refuses = false;
 
   constructor(options: Partial<PipelineOptions> = {}) {
@@ -55,7 +55,7 @@ export class PipelineRig {
     return new Promise((resolve) => this.pipeline.submit(command, resolve));
   }
 
-  /** Lets everything that may be decided be decided. */
+  /** Lets the pipeline decide everything that it can. */
   async turn(): Promise<void> {
     await this.clock.advance(1);
   }
@@ -80,7 +80,7 @@ export class PipelineRig {
 
 export const lead: Command = { kind: "lead", memberId: asId("m1"), term: asTerm(1) };
 
-/** A command whose event has about so many bytes. */
+/** Creates a command whose event has about this many bytes. */
 export function subscribe(stream: string, bytes = 0): Command {
   const wire = { name: "test", filling: "x".repeat(bytes) };
   return {

@@ -1,4 +1,4 @@
-// The leader's way of a command: order, batches, what leaves when, and what happens when leadership is lost.
+// The leader's pipeline: ordering, batching, release of effects, and loss of leadership.
 
 import { expect, test } from "vitest";
 import { asId } from "../../../src/kernel/ids.ts";
@@ -14,7 +14,7 @@ import { decide } from "../../../src/state/decide.ts";
 import { fc } from "../../support/seeded.ts";
 import { digestRecorded, lead, PipelineRig, subscribe } from "./pipeline-rig.ts";
 
-test("effects and outcomes leave after the commit, in the order of the calls", async () => {
+test("releases effects and outcomes after the commit, in submission order", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
   rig.submit("one", subscribe("s1"));
@@ -34,7 +34,7 @@ test("effects and outcomes leave after the commit, in the order of the calls", a
   ]);
 });
 
-test("a refusal is told only when what it rests on is committed", async () => {
+test("delays a rejection until the state it depends on is committed", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
   rig.submit("subscribe", { ...subscribe("s1"), frameworkId: asId("f") } as ReturnType<typeof subscribe>);
@@ -52,21 +52,21 @@ test("a refusal is told only when what it rests on is committed", async () => {
   ]);
 });
 
-test("with nothing in flight a refusal is told at once", async () => {
+test("reports a rejection immediately if nothing is in flight", async () => {
   const rig = new PipelineRig();
   rig.submit("teardown", { kind: "teardown", frameworkId: asId("f") });
   await rig.turn();
   expect(rig.out).toEqual(["teardown rejected"]);
 });
 
-test("commands of one turn go into one entry, up to its bound of events", async () => {
+test("batches the commands of one tick into one entry, up to the event limit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < EVENTS_PER_ENTRY_MAX + 1; i++) rig.submit(`${i}`, digestRecorded(i));
   await rig.turn();
   expect(rig.log.map((payload) => eventsOf(payload).length)).toEqual([EVENTS_PER_ENTRY_MAX, 1]);
 });
 
-test("no more entries are in flight than is allowed; what waits goes on after a commit", async () => {
+test("limits inflight entries and resumes after a commit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i <= ENTRIES_IN_FLIGHT_MAX; i++) {
     rig.submit("", digestRecorded(i));
@@ -78,7 +78,7 @@ test("no more entries are in flight than is allowed; what waits goes on after a 
   expect(rig.log).toHaveLength(ENTRIES_IN_FLIGHT_MAX + 1);
 });
 
-test("no more events are in flight than is allowed; what waits goes on after a commit", async () => {
+test("limits inflight events and resumes after a commit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < EVENTS_IN_FLIGHT_MAX + 1; i++) rig.submit("", digestRecorded(i));
   await rig.turn();
@@ -89,7 +89,7 @@ test("no more events are in flight than is allowed; what waits goes on after a c
   expect(inFlight()).toBe(EVENTS_IN_FLIGHT_MAX + 1);
 });
 
-test("however much is queued, a turn decides one entry and others have theirs before the next", async () => {
+test("decides one entry per tick, however long the queue is", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < 3 * EVENTS_PER_ENTRY_MAX; i++) rig.submit("", digestRecorded(i));
   const seen: number[] = [];
@@ -102,7 +102,7 @@ test("however much is queued, a turn decides one entry and others have theirs be
   expect(seen).toEqual([1, 2, 3, 3]);
 });
 
-test("no more bytes are in flight than are allowed, and one entry", async () => {
+test("exceeds the inflight byte limit by at most one entry", async () => {
   const rig = new PipelineRig({ bytesInFlightMax: 3_000, entryBytesMax: 5_000 });
   for (let i = 0; i < 10; i++) rig.submit(`${i}`, subscribe(`s${i}`, 1_200));
   await rig.turn();
@@ -116,7 +116,7 @@ test("no more bytes are in flight than are allowed, and one entry", async () => 
   expect(rig.failures).toEqual([]);
 });
 
-test("at every entry, however the commands were batched, the state is what a follower has there", async () => {
+test("has the same state as a follower at every entry, however commands are batched", async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 1_500 }), { minLength: 1, maxLength: 40 });
   await fc.assert(
     fc.asyncProperty(sizes, fc.integer({ min: 4_800, max: 20_000 }), async (bytes, entryBytesMax) => {
@@ -132,7 +132,7 @@ test("at every entry, however the commands were batched, the state is what a fol
   );
 });
 
-test("a command whose events fit into no entry is refused and changes nothing", async () => {
+test("rejects a command whose events do not fit in an entry, without changing the state", async () => {
   const rig = new PipelineRig({ entryBytesMax: 10_000 });
   rig.submit("lead", lead);
   rig.submit("large", subscribe("s1", 20_000));
@@ -148,7 +148,7 @@ test("a command whose events fit into no entry is refused and changes nothing", 
   expect(rig.digests).toEqual(rig.followersDigests());
 });
 
-test("when leadership is lost what is in flight is unknown, and what waits has not happened", async () => {
+test("on loss of leadership, inflight commands are unknown and queued ones are not executed", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
   await rig.turn();
@@ -167,7 +167,7 @@ test("when leadership is lost what is in flight is unknown, and what waits has n
   expect(rig.log).toHaveLength(1);
 });
 
-test("settled means that all that was decided before is committed", async () => {
+test("whenSettled waits until all earlier decisions are committed", async () => {
   const rig = new PipelineRig();
   const settled: string[] = [];
   rig.pipeline.whenSettled(() => void settled.push("nothing in flight"));
@@ -180,7 +180,7 @@ test("settled means that all that was decided before is committed", async () => 
   expect(settled).toEqual(["nothing in flight", "committed true"]);
 });
 
-test("a log that takes nothing ends the pipeline instead of leaving it silent", async () => {
+test("fails if the log rejects a proposal", async () => {
   const rig = new PipelineRig();
   rig.refuses = true;
   rig.submit("lead", lead);
@@ -189,7 +189,7 @@ test("a log that takes nothing ends the pipeline instead of leaving it silent", 
   expect(rig.failures).toHaveLength(1);
 });
 
-test("an assertion that fails while deciding is told, not thrown into the timers", async () => {
+test("reports a failed assertion to onFailure instead of throwing it from a timer", async () => {
   const rig = new PipelineRig({
     decide() {
       throw new Error("impossible");
@@ -206,7 +206,7 @@ function eventsOf(payload: Uint8Array): readonly unknown[] {
   return entry.value.events;
 }
 
-test("commands wait while leadership is being handed over, and are decided if it stays", async () => {
+test("holds commands during a leadership transfer, and decides them if it fails", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
   await rig.turn();
@@ -241,7 +241,7 @@ function inParts(): Partial<PipelineOptions> {
   };
 }
 
-test("the parts of one command go into entries of their own, before other commands, and are told as one", async () => {
+test("puts the parts of a command in separate entries ahead of other commands, with one outcome", async () => {
   const rig = new PipelineRig(inParts());
   rig.submit("lead", lead);
   rig.submit("parts", subscribe("s1"));
@@ -260,7 +260,7 @@ test("the parts of one command go into entries of their own, before other comman
   expect(rig.digests).toEqual(rig.followersDigests());
 });
 
-test("of a command that is half in the log when leadership is lost the outcome is unknown", async () => {
+test("reports an unknown outcome if leadership is lost in the middle of a multi-part command", async () => {
   const rig = new PipelineRig({ ...inParts(), bytesInFlightMax: 1 });
   rig.submit("lead", lead);
   rig.submit("parts", subscribe("s1"));

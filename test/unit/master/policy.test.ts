@@ -1,5 +1,5 @@
-// What operators have set about offers, with several masters: the leader's holds, on every member; masters that differ take
-// turns, and say so; a change takes effect while the master leads.
+// The allocation policy with several masters: the leader's applies everywhere, a differing one is logged, and changes
+// apply without a failover.
 import { expect, test } from "vitest";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../../../src/state/policy.ts";
@@ -13,12 +13,12 @@ async function startedWith(...policies: readonly (() => Policy)[]): Promise<Mast
   return cluster;
 }
 
-/** As each member that is up has it. */
+/** The policy on each running member. */
 function policies(cluster: MasterCluster): readonly Policy[] {
   return cluster.members.filter(({ up }) => up).map(({ master }) => master.state().policy);
 }
 
-test("the leader's settings hold on every member; the next leader's follow, with a warning that names what differs", async () => {
+test("the leader's policy applies on every member, and a new leader logs the settings that differ", async () => {
   const own = [1_000, 2_000, 3_000].map((offerTimeoutMs) => policyOf({ offerTimeoutMs }));
   const cluster = await startedWith(...own.map((policy) => () => policy));
   await cluster.submit(subscribe("s"));
@@ -40,7 +40,7 @@ test("the leader's settings hold on every member; the next leader's follow, with
   expect(new Set(cluster.digests()).size).toBe(1);
 });
 
-test("what is set otherwise while a master leads is in the log soon, once", async () => {
+test("a policy change on the leader is written to the log once", async () => {
   let policy = policyOf({ whitelist: new Set(["h1"]) });
   const cluster = await startedWith(() => policy);
   const { master } = cluster.leader();
@@ -57,7 +57,7 @@ test("what is set otherwise while a master leads is in the log soon, once", asyn
   expect(master.status().events).toBe(before + 1);
 });
 
-test("a master that is started again under other flags brings them; one with none leaves those on record", async () => {
+test("a master restarted with other flags applies them, and one without a policy keeps the stored one", async () => {
   const cluster = await startedWith(() => policyOf({ roleSorter: "random" }));
   const [only] = cluster.members;
   if (only === undefined) throw new Error("there is one");

@@ -1,4 +1,4 @@
-// Who cuts a damaged log and who refuses: only a member with others who decide can be made whole by them.
+// A corrupt log is truncated only if other voters exist to repair it.
 import { expect, test } from "vitest";
 import { asId, asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
 import { type DamagedLog, LogDamage } from "../../../src/log/index.ts";
@@ -9,7 +9,7 @@ import { Machine, point } from "../log/fixture.ts";
 
 const [a, b] = [asId<MemberId>("a"), asId<MemberId>("b")];
 
-/** A log without a snapshot whose entries bring these voters, one after the other. */
+/** A log without a snapshot, with one membership entry for each list of voters. */
 function damaged(...voters: (readonly MemberId[])[]): DamagedLog {
   const entries = voters.map((each, at) => {
     const body = packMembership({ voters: each, outgoing: [], learners: [], contacts: {} });
@@ -24,21 +24,21 @@ function damaged(...voters: (readonly MemberId[])[]): DamagedLog {
   };
 }
 
-test("a member among several configured ones cuts, one alone refuses", async () => {
+test("truncates with several initial members, and refuses with one", async () => {
   expect(await repairWithPeers(a, [a, b])(damaged())).toBe("cut");
   expect(await repairWithPeers(a, [a])(damaged())).toBe("refuse");
 });
 
-test("a member that joins has others", async () => {
+test("truncates on a joining member", async () => {
   expect(await repairWithPeers(a, [])(damaged())).toBe("cut");
 });
 
-test("the newest membership in the log counts more than the configured one", async () => {
+test("prefers the newest membership in the log to the configured one", async () => {
   expect(await repairWithPeers(a, [a, b])(damaged([a, b], [a]))).toBe("refuse");
   expect(await repairWithPeers(a, [a])(damaged([a], [a, b]))).toBe("cut");
 });
 
-test("the snapshot's membership counts more than that of an entry before it", async () => {
+test("prefers the snapshot's membership to that of an earlier entry", async () => {
   const machine = new Machine();
   const { log } = await machine.open();
   const alone = encodeMembership({ voters: [a], outgoing: [], learners: [], contacts: {} });
@@ -50,6 +50,6 @@ test("the snapshot's membership counts more than that of an entry before it", as
   expect(await machine.run(choose({ ...damaged(), entries: later, readSnapshot }))).toBe("cut");
 });
 
-test("a learner has the voter", async () => {
+test("truncates on a learner", async () => {
   expect(await repairWithPeers(a, [a])(damaged([b]))).toBe("cut");
 });

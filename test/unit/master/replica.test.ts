@@ -1,4 +1,4 @@
-// One replica: entries in order, snapshots that go on as if nothing had been, digests compared with the leader's.
+// One replica: applying entries, restoring snapshots, and comparing digests with the leader's.
 import { expect, test } from "vitest";
 import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { type Checkpoint, createReplica } from "../../../src/master/replica.ts";
@@ -34,12 +34,12 @@ function entry(...events: Event[]): Uint8Array {
   return encodeEntry({ time, wall: asWallMillis(time), events }, OLDEST_FORMAT_WRITTEN);
 }
 
-test("entries out of order are a bug", () => {
+test("throws on entries out of order", () => {
   const replica = createReplica(clock, () => undefined);
   expect(() => replica.applyEntry(asIndex(2), entry(founded))).toThrow(/in order/);
 });
 
-/** The bytes of a checkpoint, made in one go. */
+/** Encodes a whole checkpoint at once. */
 function bytesOf(checkpoint: Checkpoint): Uint8Array {
   const chunks: Uint8Array[] = [];
   for (let chunk = checkpoint.next(); chunk !== null; chunk = checkpoint.next()) chunks.push(chunk);
@@ -52,7 +52,7 @@ function restored(bytes: Uint8Array): ClusterState {
   return state.value;
 }
 
-test("a snapshot, restored, goes on to the same digests", () => {
+test("a restored snapshot leads to the same digests", () => {
   const one = createReplica(clock, () => undefined);
   one.applyEntry(asIndex(1), entry(founded));
   const checkpoint = one.checkpoint();
@@ -62,7 +62,7 @@ test("a snapshot, restored, goes on to the same digests", () => {
   expect(bytesOf(other.checkpoint())).toEqual(bytesOf(one.checkpoint()));
 });
 
-test("a leader's digest that differs from the own one of that index is told, once; others are not compared", () => {
+test("reports a digest mismatch once, and compares only digests of the same index", () => {
   const told: unknown[] = [];
   const replica = createReplica(clock, (...facts) => void told.push(facts));
   replica.applyEntry(asIndex(1), entry(founded));
@@ -73,7 +73,7 @@ test("a leader's digest that differs from the own one of that index is told, onc
   expect(told).toEqual([[1, digest, "other"]]);
 });
 
-test("a checkpoint that is packed while entries are applied is that of its index, and compared when it is over", () => {
+test("a checkpoint encoded while entries are applied captures its own index and is compared when done", () => {
   const told: unknown[] = [];
   const replica = createReplica(clock, (...facts) => void told.push(facts), { chunkUnitsMax: 1 });
   const quick = createReplica(clock, () => undefined, { chunkUnitsMax: 1 });
@@ -81,14 +81,14 @@ test("a checkpoint that is packed while entries are applied is that of its index
   const checkpoint = replica.checkpoint();
   const expected = bytesOf(quick.checkpoint());
   expect(checkpoint.over()).toBe(false);
-  expect(() => replica.checkpoint()).toThrow(/one checkpoint/);
+  expect(() => replica.checkpoint()).toThrow(/another checkpoint/);
   replica.applyEntry(asIndex(2), entry(subscribed("f2"), recorded(1, "other")));
   expect(told).toEqual([]);
   expect(bytesOf(checkpoint)).toEqual(expected);
   expect(told).toEqual([[1, checkpoint.digest(), "other"]]);
 });
 
-test("a checkpoint that nobody wants any more is not compared, and another may be begun", () => {
+test("an abandoned checkpoint is not compared and does not block another", () => {
   const told: unknown[] = [];
   const replica = createReplica(clock, (...facts) => void told.push(facts), { chunkUnitsMax: 1 });
   replica.applyEntry(asIndex(1), entry(founded, subscribed("f1")));
@@ -100,7 +100,7 @@ test("a checkpoint that nobody wants any more is not compared, and another may b
   expect(replica.checkpoint().index).toBe(2);
 });
 
-test("the newest digest that no leader has recorded is known", () => {
+test("returns the newest digest that no leader has recorded", () => {
   const replica = createReplica(clock, () => undefined);
   replica.applyEntry(asIndex(1), entry(founded));
   expect(replica.unrecordedDigest()).toBeNull();
@@ -110,7 +110,7 @@ test("the newest digest that no leader has recorded is known", () => {
   expect(replica.unrecordedDigest()).toBeNull();
 });
 
-test("it knows when it is ahead of the log, by an entry or by events that have no index yet", () => {
+test("detects that it is ahead of the log by an entry or by unproposed events", () => {
   const replica = createReplica(clock, () => undefined);
   expect(replica.isAheadOf(asIndex(0))).toBe(false);
   replica.evolveAhead(founded, time, time);
@@ -123,12 +123,12 @@ test("it knows when it is ahead of the log, by an entry or by events that have n
   expect(replica.isAheadOf(asIndex(0))).toBe(false);
 });
 
-test("an entry that this version cannot read ends the replica", () => {
+test("throws on an entry that this version cannot decode", () => {
   const replica = createReplica(clock, () => undefined);
   expect(() => replica.applyEntry(asIndex(1), new Uint8Array([1, 2, 3]))).toThrow();
 });
 
-test("a watcher is told of each event before it is applied, until it has enough or the state is another one", () => {
+test("notifies a watcher before each event, until it unsubscribes or the state is replaced", () => {
   const replica = createReplica(clock, () => undefined);
   const told: [string, number][] = [];
   const watch = () => replica.watch(({ kind }) => void told.push([kind, replica.state().frameworks.size]));

@@ -1,4 +1,4 @@
-// The state machine is fed in order and each entry once; a long backlog does not hold up everything else.
+// Entries are applied in order and exactly once, and a backlog does not block the event loop.
 import { expect, test } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, APPLY_TURN_MS } from "../../../src/raft/limits.ts";
@@ -7,7 +7,7 @@ import type { Entry } from "../../../src/raft/types.ts";
 import { entry, memberId } from "./support/core-cluster.ts";
 import { VirtualClock } from "./support/virtual-clock.ts";
 
-/** @param costMs what the state machine needs for one call */
+/** @param costMs the duration of one call to the state machine */
 function rig(costMs = 0) {
   const clock = new VirtualClock();
   let workedMs = 0;
@@ -49,7 +49,7 @@ function upTo(last: number): number[] {
   return Array.from({ length: last }, (_, i) => i + 1);
 }
 
-test("few entries are applied at once, a backlog in slices with turns for others in between", async () => {
+test("applies a few entries immediately, and a backlog in slices", async () => {
   const { clock, applier, calls } = rig();
   applier.push(entries(1, 3));
   expect(applier.applied()).toBe(3);
@@ -65,7 +65,7 @@ test("few entries are applied at once, a backlog in slices with turns for others
   expect(calls.flat()).toEqual(upTo(last));
 });
 
-test("a slice ends when the state machine has worked for long", async () => {
+test("ends a slice when its time limit is reached", async () => {
   const { clock, applier, calls } = rig(APPLY_TURN_MS);
   applier.push(entries(1, 10, APPLY_BYTES_MAX / 2));
   expect(calls).toEqual([[1]]);
@@ -73,7 +73,7 @@ test("a slice ends when the state machine has worked for long", async () => {
   expect(calls.flat()).toEqual(upTo(10));
 });
 
-test("a restore takes the place of what waits, and what it does not cover goes on after it", async () => {
+test("a restore drops the queued entries that it covers, and the rest follow it", async () => {
   const { clock, applier, calls } = rig();
   applier.push(entries(1, 5 * APPLY_ENTRIES_MAX));
   applier.beginRestore();
@@ -86,7 +86,7 @@ test("a restore takes the place of what waits, and what it does not cover goes o
   expect(calls.at(-1)).toEqual([covered + 1, covered + 2]);
 });
 
-test("what fails in a slice of its own is told; nothing more comes after a stop", async () => {
+test("reports an error in a deferred slice, and applies nothing after stop", async () => {
   const broken = rig();
   broken.applier.push(entries(1, 2 * APPLY_ENTRIES_MAX));
   broken.breakIt();

@@ -1,4 +1,4 @@
-// However long a disk or a quorum does not answer, what waits for it has a bound in number.
+// Queues stay bounded while a disk or a quorum is unresponsive.
 import { expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { GATHERED_READS_MAX, WITHHELD_MESSAGES_MAX } from "../../../src/raft/limits.ts";
@@ -6,7 +6,7 @@ import { ReadGatherer, type ReadIndexError } from "../../../src/raft/node/gather
 import { entry } from "./support/core-cluster.ts";
 import { append, OneCore, ofKind } from "./support/one-core.ts";
 
-it("acknowledgements that a hung disk holds back are dropped beyond a number, and the rest leave when it answers", () => {
+it("drops withheld acknowledgments above the limit, and sends the rest when the disk recovers", () => {
   const core = new OneCore({ term: 1 });
   core.only({ kind: "message", message: append(2, 1, [0, 0], [entry(1, 1)]) });
   for (let i = 0; i < WITHHELD_MESSAGES_MAX + 100; i++) {
@@ -20,7 +20,7 @@ it("acknowledgements that a hung disk holds back are dropped beyond a number, an
   expect(ofKind(next, "append-accepted").map(({ match }) => match)).toEqual([2]);
 });
 
-it("a candidate whose disk hangs keeps one request for each voter", () => {
+it("a candidate with a stalled disk withholds only one request per voter", () => {
   const core = new OneCore({
     term: 1,
     entries: [entry(1, 1)],
@@ -49,7 +49,7 @@ it("a candidate whose disk hangs keeps one request for each voter", () => {
   expect(ofKind(core.persist(), "vote")).toHaveLength(2);
 });
 
-it("reads are refused beyond a number, whatever they wait for", async () => {
+it("rejects reads above the limit, whatever they are waiting for", async () => {
   let applied = 0;
   const handed: number[] = [];
   const reads = new ReadGatherer(

@@ -1,4 +1,4 @@
-// Changes of the membership (Raft paper, section 6; dissertation, chapter 4).
+// Membership changes (Raft paper, section 6; dissertation, chapter 4).
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { MEMBERS_MAX } from "../../../src/raft/limits.ts";
@@ -48,7 +48,7 @@ function membershipEntry(index: number, term: number, membership: Membership): E
 }
 
 describe("a change", () => {
-  it("is refused by who does not lead, for members that are unknown or there already, and for the last voter", () => {
+  it("is rejected on a non-leader, for an unknown or existing member, and for the last voter", () => {
     const cluster = joined(3);
     expect(change(cluster, 2, add(9))).toBe("not-leader");
     expect(change(cluster, 1, add(3))).toBe("already-member");
@@ -59,12 +59,12 @@ describe("a change", () => {
     expect(change(alone, 1, remove(1))).toBe("last-voter");
   });
 
-  it("is refused beyond the greatest number of members", () => {
+  it("is rejected above the member limit", () => {
     const cluster = founded(MEMBERS_MAX);
     expect(change(cluster, 1, add(MEMBERS_MAX + 1))).toBe("too-many");
   });
 
-  it("waits for the one before, joint or not, and for the leader's own term to begin to commit (bug 4)", () => {
+  it("is rejected until the previous change and the leader's no-op are committed (bug 4)", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1) });
     core.lead();
     const ask = (wanted: MembershipChange) => core.take({ kind: "change-membership", change: wanted }).change;
@@ -79,13 +79,13 @@ describe("a change", () => {
     expect(ask(remove(4))).toEqual({ ok: false, reason: "busy" });
   });
 
-  it("is refused while leadership is handed over", () => {
+  it("is rejected during a leadership transfer", () => {
     const cluster = founded(3);
     cluster.input(1, { kind: "transfer", to: memberId(2) });
     expect(change(cluster, 1, add(4))).toBe("busy");
   });
 
-  it("tells the contact to everybody, and forgets it with the member", () => {
+  it("replicates the contact, and removes it with the member", () => {
     const cluster = joined(3);
     for (const { core } of cluster.members.values())
       expect(core.membership.contacts).toEqual({ m4: contact });
@@ -96,7 +96,7 @@ describe("a change", () => {
 });
 
 describe("promotion", () => {
-  it("is refused for a learner that is behind or silent, and granted to one that is not", () => {
+  it("is rejected for a lagging or silent learner, and accepted otherwise", () => {
     const cluster = founded(3);
     cluster.join(4);
     change(cluster, 1, add(4));
@@ -118,7 +118,7 @@ describe("promotion", () => {
     }
   });
 
-  it("is refused for one that was removed and came back empty, whatever it had acknowledged before", () => {
+  it("is rejected for a member that was removed and re-added empty, despite earlier acknowledgments", () => {
     const cluster = joined(3);
     expect(change(cluster, 1, remove(4))).toBe("begun");
     cluster.settle();
@@ -133,7 +133,7 @@ describe("promotion", () => {
     expect(cluster.core(4).healing).toBeNull();
   });
 
-  it("leaves the joint configuration only when that is committed by both majorities", () => {
+  it("leaves the joint configuration only after both majorities have committed it", () => {
     const cluster = joined(3);
     change(cluster, 1, promote(4));
     cluster.drop(() => true);
@@ -143,7 +143,7 @@ describe("promotion", () => {
     expect(showMembership(cluster.core(1).membership)).toBe("{m1,m2,m3,m4}");
   });
 
-  it("makes decisions need both majorities until the joint configuration is left", () => {
+  it("requires both majorities until the joint configuration is left", () => {
     const core = new OneCore({
       term: 1,
       entries: [
@@ -175,7 +175,7 @@ describe("a configuration", () => {
   const four = { ...three, voters: [1, 2, 3, 4].map(memberId) };
   const joint = { ...four, outgoing: three.voters };
 
-  it("is in force as soon as it is appended, and falls back when it is truncated", () => {
+  it("takes effect when appended, and reverts when truncated", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1) });
     const out = core.hear(append(2, 1, [1, 1], [membershipEntry(2, 1, joint), membershipEntry(3, 1, four)]));
     expect(out.membership).toEqual(four);
@@ -184,13 +184,13 @@ describe("a configuration", () => {
     expect(core.hear(append(4, 3, [1, 1], [entry(2, 3, "y")])).membership).toEqual(three);
   });
 
-  it("is found again in the log after a restart, committed or not; the log wins over what is configured", () => {
+  it("is recovered from the log after a restart, committed or not, and overrides the options", () => {
     const core = new OneCore({ term: 1, entries: [entry(1, 1, "a"), membershipEntry(2, 1, joint)] });
     expect(core.state.commit).toBe(0);
     expect(core.state.membership).toEqual(joint);
   });
 
-  it("is the one at its index in a snapshot, not the newest (bug 12)", () => {
+  it("is stored in a snapshot as of the snapshot's index (bug 12)", () => {
     const entries = [
       entry(1, 1, "a"),
       membershipEntry(2, 1, joint),
@@ -206,7 +206,7 @@ describe("a configuration", () => {
     ]);
   });
 
-  it("stays known when the log before it is compacted, and comes with a snapshot", () => {
+  it("survives compaction, and is transferred with a snapshot", () => {
     const snapshot = { index: asIndex(3), term: asTerm(1), membership: joint };
     const core = new OneCore({ term: 1, snapshot, entries: [membershipEntry(4, 1, four), entry(5, 1, "c")] });
     core.state.commit = asIndex(5);
@@ -220,7 +220,7 @@ describe("a configuration", () => {
 });
 
 describe("removal", () => {
-  it("of the last other voter answers the reads that waited for it, though nobody is left to confirm them", () => {
+  it("of the last other voter completes the reads that were waiting for it", () => {
     const core = new OneCore({ members: 2 });
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -232,7 +232,7 @@ describe("removal", () => {
     expect(reads).toEqual([{ ok: true, id: 7, index: 2 }]);
   });
 
-  it("of a leader: it does not count itself for its own removal (bug 23), and goes once that is committed", () => {
+  it("of the leader commits without counting the leader (bug 23), which then steps down", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1), members: 2 });
     core.lead();
     core.hear(accepted(2, 2, 2));
@@ -252,7 +252,7 @@ describe("removal", () => {
     expect(core.state.role.kind).toBe("follower");
   });
 
-  it("of a leader that dies before it is committed: it must stand again, or nobody could finish it (cowsql/raft#150)", () => {
+  it("of a leader that crashes before the commit lets it campaign again to finish it (cowsql/raft#150)", () => {
     const joint = { ...votersOnly([memberId(2)]), outgoing: [memberId(1), memberId(2)] };
     const last = votersOnly([memberId(2)]);
     const entries = [entry(1, 1, "a"), membershipEntry(2, 1, joint), membershipEntry(3, 1, last)];
@@ -265,7 +265,7 @@ describe("removal", () => {
     expect(quiet.state.role.kind).toBe("follower");
   });
 
-  it("is finished although the leader dies after it was appended by itself alone", () => {
+  it("completes even if the leader crashes while it has the only copy of the entry", () => {
     const cluster = founded(2);
     expect(change(cluster, 1, remove(1))).toBe("begun");
     cluster.settle();
@@ -280,7 +280,7 @@ describe("removal", () => {
     expect(cluster.core(1).role.kind).toBe("follower");
   });
 
-  it("is waited with while a voter that stays is healing: it has no vote", () => {
+  it("is rejected while a remaining voter is repairing its log", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1) });
     core.lead();
     core.hear(accepted(2, 2, 2));
@@ -299,7 +299,7 @@ describe("removal", () => {
     expect(ask()?.ok).toBe(true);
   });
 
-  it("that a member never heard of does not let it disturb: who hears a leader supports nobody else", () => {
+  it("does not let an uninformed removed member disrupt the leader (leader stickiness)", () => {
     const cluster = founded(4);
     change(cluster, 1, remove(4));
     for (let i = 0; i < 200; i++) {

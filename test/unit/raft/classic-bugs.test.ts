@@ -1,4 +1,4 @@
-// Mistakes that Raft implementations have made in the field, each with the test that would have caught it.
+// Regression tests for bugs found in other Raft implementations.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { step } from "../../../src/raft/core.ts";
@@ -35,7 +35,7 @@ function chunk(core: OneCore, index: number, term: number, of: { offset?: number
   } as const;
 }
 
-describe("what is committed", () => {
+describe("the commit index", () => {
   it("a heartbeat commits nothing past what the follower is known to match", () => {
     const core = new OneCore();
     core.lead();
@@ -69,7 +69,7 @@ describe("what is committed", () => {
     expect(ofKind(out, "append-accepted")[0]?.match).toBe(3);
   });
 
-  it("a leader that contradicts a committed entry stops the process rather than corrupt the log", () => {
+  it("a leader that contradicts a committed entry stops the process instead of corrupting the log", () => {
     const core = new OneCore({ term: 1 });
     core.hear(append(2, 1, [0, 0], entriesOfTerms(1, 1), 2));
     const out = core.hear(append(3, 2, [0, 0], [entry(1, 2), entry(2, 2)]));
@@ -78,7 +78,7 @@ describe("what is committed", () => {
     expect(core.state.log.entries.map(({ term }) => term)).toEqual([1, 1]);
   });
 
-  it("an acknowledgement past the leader's own log is not counted", () => {
+  it("an acknowledgment past the leader's own log is not counted", () => {
     const core = new OneCore();
     core.lead();
     expect(core.hear(accepted(2, 1, 99)).committed).toEqual([]);
@@ -86,7 +86,7 @@ describe("what is committed", () => {
 });
 
 describe("elections", () => {
-  it("a repeated request of the same candidate gets the same answer, not a refusal", () => {
+  it("a repeated vote request from the same candidate gets the same response", () => {
     const core = new OneCore({ term: 1 });
     for (let i = 0; i < 2; i++) {
       expect(ofKind(core.hear(vote(2, 2, [0, 0])), "vote-reply")[0]?.granted).toBe(true);
@@ -100,7 +100,7 @@ describe("elections", () => {
     expect([core.state.term, core.state.votedFor, out.write]).toEqual([1, memberId(3), null]);
   });
 
-  it("pre-votes and votes are not mixed up: a pre-vote granted is no vote", () => {
+  it("a granted pre-vote does not count as a vote", () => {
     const core = new OneCore({ term: 1 });
     core.timeOut();
     const granted = {
@@ -116,21 +116,21 @@ describe("elections", () => {
     expect(core.state.role.kind).toBe("candidate");
   });
 
-  it("a pre-vote of another round is not counted", () => {
+  it("a pre-vote for another term is not counted", () => {
     const core = new OneCore({ term: 4 });
     core.timeOut();
     core.hear({ kind: "pre-vote-reply", ...from(2, 4), forTerm: asTerm(4), granted: true, amnesia: false });
     expect(core.state.role.kind).toBe("precandidate");
   });
 
-  it("a grant from a member whose term is behind counts: pre-vote does not deadlock on terms", () => {
+  it("a pre-vote granted by a member with a lower term counts, so pre-vote cannot deadlock", () => {
     const core = new OneCore({ term: 4 });
     core.timeOut();
     core.hear({ kind: "pre-vote-reply", ...from(2, 2), forTerm: asTerm(5), granted: true, amnesia: false });
     expect(core.state.role.kind).toBe("candidate");
   });
 
-  it("a pre-vote with a stale term is answered with the current one, so that the asker catches up", () => {
+  it("a pre-vote with a stale term gets the current term in the response", () => {
     const core = new OneCore({ term: 9 });
     const reply = ofKind(core.hear(preVote(2, 3, [5, 3])), "pre-vote-reply")[0];
     expect(reply).toMatchObject({ granted: false, term: 9 });
@@ -140,7 +140,7 @@ describe("elections", () => {
     expect(asker.state.term).toBe(9);
   });
 
-  it("the member with the longer log wins although another one is terms ahead (both orders of pre-vote)", () => {
+  it("the member with the longer log wins although another has a higher term (in both pre-vote orders)", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     cluster.crash(3);
@@ -159,7 +159,7 @@ describe("elections", () => {
     expect(cluster.member(3).core.log.entries.map(show)).toContain("1:a");
   });
 
-  it("a follower that hears a live leader grants no pre-vote and ignores votes (partial partition)", () => {
+  it("a follower with a live leader rejects pre-votes and ignores vote requests (partial partition)", () => {
     const core = new OneCore({ term: 1 });
     core.hear(heartbeat(2, 1));
     expect(ofKind(core.hear(preVote(3, 5, [9, 1])), "pre-vote-reply")[0]?.granted).toBe(false);
@@ -167,7 +167,7 @@ describe("elections", () => {
     expect(core.state.term).toBe(1);
   });
 
-  it("once the leader is silent for the shortest timeout, it grants", () => {
+  it("a follower grants a pre-vote once the leader has been silent for the minimum timeout", () => {
     const core = new OneCore({ term: 1 });
     core.hear(heartbeat(2, 1));
     core.state.timeout = 1000;
@@ -175,7 +175,7 @@ describe("elections", () => {
     expect(ofKind(core.hear(preVote(3, 1, [0, 0])), "pre-vote-reply")[0]?.granted).toBe(true);
   });
 
-  it("a member that is terms ahead is let in again by the leader's stepping down, not shut out forever", () => {
+  it("a member with a higher term rejoins by making the leader step down", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     cluster.crash(3);
@@ -190,7 +190,7 @@ describe("elections", () => {
     expect(new Set([1, 2, 3].map((number) => cluster.core(number).term)).size).toBe(1);
   });
 
-  it("a partitioned member that comes back does not disturb the leader (pre-vote)", () => {
+  it("a partitioned member does not disrupt the leader when it returns (pre-vote)", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     cluster.tick(3, 300);
@@ -203,7 +203,7 @@ describe("elections", () => {
     expect([cluster.core(1).role.kind, cluster.core(1).term]).toEqual(["leader", term]);
   });
 
-  it("the timeout is drawn anew for each election, and not at every tick", () => {
+  it("the timeout is randomized once per election, not at every tick", () => {
     const core = new OneCore({ term: 1 });
     const drawn = new Set<number>();
     for (let election = 0; election < 40; election++) {
@@ -218,7 +218,7 @@ describe("elections", () => {
     expect(Math.max(...drawn)).toBeLessThanOrEqual(core.state.tuning.electionMaxTicks);
   });
 
-  it("an even number of members does not split the vote for ever", () => {
+  it("an even number of members does not split the vote forever", () => {
     const cluster = new CoreCluster(4, { seed: 3 });
     for (let i = 0; i < 400; i++) {
       for (const number of [1, 2, 3, 4]) cluster.tick(number);
@@ -229,7 +229,7 @@ describe("elections", () => {
 });
 
 describe("membership", () => {
-  it("a leader that is no voter does not count itself, and neither does a learner count", () => {
+  it("neither a non-voting leader nor a learner counts toward the quorum", () => {
     const membership = {
       voters: [memberId(2), memberId(3)],
       outgoing: [],
@@ -237,7 +237,7 @@ describe("membership", () => {
       contacts: {},
     };
     const core = new OneCore({ membership });
-    // Such a leader exists while its own removal is being committed (§6); it cannot be elected.
+    // Such a leader exists while its own removal is being committed (§6). It cannot be elected.
     core.state.membership = { ...membership, voters: [memberId(1), memberId(2), memberId(3)] };
     core.lead();
     core.state.membership = membership;
@@ -248,7 +248,7 @@ describe("membership", () => {
     expect(core.state.commit).toBe(1);
   });
 
-  it("a learner never stands for election", () => {
+  it("a learner never campaigns", () => {
     const membership = { voters: [memberId(2)], outgoing: [], learners: [memberId(1)], contacts: {} };
     const core = new OneCore({ membership });
     core.tick(500);
@@ -256,7 +256,7 @@ describe("membership", () => {
     expect(core.state.role.kind).toBe("follower");
   });
 
-  it("a snapshot brings its membership along, and it is in force from then on and after a restart", () => {
+  it("a snapshot's membership takes effect on installation and survives a restart", () => {
     const core = new OneCore({ term: 1 });
     core.hear(heartbeat(2, 1));
     const membership = { voters: [1, 2, 3, 4, 5].map(memberId), outgoing: [], learners: [], contacts: {} };
@@ -267,7 +267,7 @@ describe("membership", () => {
     expect(new OneCore({ term: 1, snapshot: meta }).state.membership).toEqual(membership);
   });
 
-  it("answers of strangers change nothing, nor does a stranger that claims to lead our own term", () => {
+  it("ignores responses from non-members, and a non-member that claims to lead our own term", () => {
     const core = new OneCore({ term: 1 });
     core.lead();
     const strange = [
@@ -277,12 +277,12 @@ describe("membership", () => {
       { ...append(2, 2, [0, 0]), from: memberId(77) },
     ];
     for (const message of strange) {
-      expect(core.hear(message).trace[0]?.event).toBe("raft.stranger");
+      expect(core.hear(message).trace[0]?.event).toBe("raft.unknown-peer");
       expect(core.state).toMatchObject({ term: 2, role: { kind: "leader" } });
     }
   });
 
-  it("a leader that we do not know yet is followed: our membership may be older than its own", () => {
+  it("follows an unknown leader, whose membership may be newer than ours", () => {
     const core = new OneCore({ term: 1 });
     core.hear({ ...append(2, 9, [0, 0]), from: memberId(77) });
     expect(core.state).toMatchObject({ term: 9, role: { kind: "follower", leader: memberId(77) } });
@@ -296,7 +296,7 @@ describe("reads", () => {
     return core;
   }
 
-  it("wait for the leader's own no-op, even if a quorum confirms before", () => {
+  it("wait for the leader's no-op, even if a quorum responds earlier", () => {
     const core = leading();
     core.take({ kind: "read-index", ids: [7] });
     expect(core.hear(heartbeatReply(2, 2, 1)).reads).toEqual([]);
@@ -306,7 +306,7 @@ describe("reads", () => {
     expect(core.hear(heartbeatReply(2, 2, 1)).reads).toEqual([{ ok: true, id: 7, index: 2 }]);
   });
 
-  it("are not confirmed by an answer to an earlier round", () => {
+  it("are not confirmed by a response to an earlier round", () => {
     const core = leading();
     core.hear(accepted(2, 2, 2));
     core.take({ kind: "read-index", ids: [1] });
@@ -317,7 +317,7 @@ describe("reads", () => {
     expect(core.hear(heartbeatReply(3, 2, 2)).reads).toEqual([{ ok: true, id: 2, index: 3 }]);
   });
 
-  it("are confirmed by a later round too: a lost heartbeat is made good by the next one", () => {
+  it("are confirmed by a later round if a heartbeat is lost", () => {
     const core = leading();
     core.hear(accepted(2, 2, 2));
     core.take({ kind: "read-index", ids: [1] });
@@ -342,7 +342,7 @@ describe("reads", () => {
 });
 
 describe("disks", () => {
-  it("entries of a leader whose write failed are not sent again with other content: its next term differs", () => {
+  it("a leader whose write failed does not reuse the index and term for other content", () => {
     const cluster = new CoreCluster(3, { founded: true });
     cluster.elect(1);
     cluster.autoPersist = false;
@@ -357,7 +357,7 @@ describe("disks", () => {
     expect(logOf(cluster.core(1))).toEqual(["1:.", "2:.", "2:other"]);
   });
 
-  it("a leader whose disk hangs steps down, although its heartbeats are answered", () => {
+  it("a leader with a stalled disk steps down, although its heartbeats are acknowledged", () => {
     const core = new OneCore({ tuning: { storageStallTicks: 30 } });
     core.lead();
     core.only(propose);
@@ -368,7 +368,7 @@ describe("disks", () => {
     expect(core.state.role.kind).toBe("follower");
   });
 
-  it("and cannot win again while it hangs", () => {
+  it("a member with a stalled disk cannot win an election", () => {
     const core = new OneCore({ tuning: { storageStallTicks: 30 } });
     core.lead();
     core.only(propose);
@@ -391,13 +391,13 @@ describe("disks", () => {
     expect(core.state.role.kind).not.toBe("leader");
   });
 
-  it("entries whose hard state was lost in a crash raise the term, so that it is not used twice", () => {
+  it("entries whose hard state was lost in a crash raise the term, so that it is not reused", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 3) });
     expect(core.state.term).toBe(3);
     expect(core.take({ kind: "tick" }).write?.hardState).toEqual({ term: 3, votedFor: null, healing: false });
   });
 
-  it("a follower that lost its log is filled again", () => {
+  it("a follower that lost its log catches up again", () => {
     const cluster = new CoreCluster(3, { founded: true });
     cluster.elect(1);
     cluster.propose(1, "a", "b");
@@ -412,7 +412,7 @@ describe("disks", () => {
 });
 
 describe("snapshots", () => {
-  it("a snapshot does not delete a newer log that agrees with it", () => {
+  it("a snapshot does not delete a newer log that matches it", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1, 1) });
     const out = core.hear(chunk(core, 2, 1));
     expect([out.receive, out.restore]).toEqual([[], null]);
@@ -421,7 +421,7 @@ describe("snapshots", () => {
     expect(out.committed.map(({ index }) => index)).toEqual([1, 2]);
   });
 
-  it("a snapshot does delete a log that conflicts with it", () => {
+  it("a snapshot deletes a log that conflicts with it", () => {
     const core = new OneCore({ term: 2, entries: entriesOfTerms(1, 1, 1) });
     core.hear(chunk(core, 2, 2));
     const out = core.take({ kind: "snapshot-received", meta: metaAt(core, 2, 2) });
@@ -440,14 +440,14 @@ describe("snapshots", () => {
     expect(ofKind(core.persist(), "append-accepted")[0]?.match).toBe(5);
   });
 
-  it("a snapshot that is older than what is committed changes nothing", () => {
+  it("a snapshot older than the commit index changes nothing", () => {
     const core = new OneCore({ term: 1 });
     core.hear(append(2, 1, [0, 0], entriesOfTerms(1, 1, 1), 3));
     const out = core.hear(chunk(core, 2, 1));
     expect([core.state.commit, out.receive, out.restore]).toEqual([3, [], null]);
   });
 
-  it("a log that came to agree while the snapshot was received is kept", () => {
+  it("a log that caught up while the snapshot was being received is retained", () => {
     const core = new OneCore({ term: 2 });
     core.hear(chunk(core, 2, 1, { done: false }));
     core.hear(append(2, 2, [0, 0], entriesOfTerms(1, 1, 1), 3));
@@ -456,7 +456,7 @@ describe("snapshots", () => {
     expect(logOf(core.state)).toHaveLength(3);
   });
 
-  it("an append that reaches before the snapshot starts where the snapshot ends", () => {
+  it("an append that starts before the snapshot is applied from the snapshot's end", () => {
     const snapshot = metaAt(new OneCore(), 3, 1);
     const core = new OneCore({ term: 1, snapshot });
     const out = core.hear(append(2, 1, [1, 1], [entry(2, 1), entry(3, 1), entry(4, 1, "d")]));
@@ -464,7 +464,7 @@ describe("snapshots", () => {
     expect(ofKind(out, "append-accepted")[0]?.match).toBe(4);
   });
 
-  it("entries on disk that do not go on where the snapshot ends are not used", () => {
+  it("entries on disk that do not continue the snapshot are ignored", () => {
     const snapshot = metaAt(new OneCore(), 3, 2);
     const stale = new OneCore({ term: 2, snapshot, entries: entriesOfTerms(1, 1, 1, 1) });
     expect(logOf(stale.state)).toEqual([]);
@@ -472,7 +472,7 @@ describe("snapshots", () => {
     expect(logOf(good.state)).toEqual(["2:e4"]);
   });
 
-  it("a gap between snapshot and log is a programmer error, not a silent loss", () => {
+  it("a gap between the snapshot and the log fails an assertion", () => {
     const options = { self: memberId(1), tuning: new OneCore().state.tuning, random: { uint32: () => 0 } };
     const recovered = {
       hardState: { term: asTerm(1), votedFor: null, healing: false },
@@ -485,7 +485,7 @@ describe("snapshots", () => {
 });
 
 describe("transfer", () => {
-  it("takes no proposals while it lasts, and takes them again when it fails", () => {
+  it("rejects proposals while in progress, and accepts them again after it fails", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -498,7 +498,7 @@ describe("transfer", () => {
     expect(core.take(propose).proposal).toMatchObject({ ok: true });
   });
 
-  it("waits until the target holds all of the log", () => {
+  it("waits until the target has the whole log", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -515,7 +515,7 @@ describe("transfer", () => {
     expect(core.state.role.kind).toBe("follower");
   });
 
-  it("is not refused by followers that hear the old leader", () => {
+  it("overrides leader stickiness", () => {
     const core = new OneCore({ term: 1 });
     core.hear(heartbeat(2, 1));
     const out = core.hear({
@@ -530,14 +530,14 @@ describe("transfer", () => {
 });
 
 describe("size", () => {
-  it("an entry larger than the limit is a programmer error", () => {
+  it("an entry larger than the limit fails an assertion", () => {
     const core = new OneCore();
     core.lead();
     const payloads = [new Uint8Array(8 * 1024 * 1024 + 1)];
     expect(() => step(core.state, { kind: "propose", payloads })).toThrow(/too large/);
   });
 
-  it("a leader takes no more than the bytes that may be uncommitted, and more after a commit", () => {
+  it("a leader limits uncommitted bytes, and accepts more after a commit", () => {
     const core = new OneCore({ tuning: { uncommittedBytesMax: 100 } });
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -550,7 +550,7 @@ describe("size", () => {
 });
 
 describe("a disk that is slower than a tick", () => {
-  it("does not keep a member that is alone from winning its election", () => {
+  it("does not prevent a sole voter from winning its election", () => {
     const core = new OneCore({ members: 1 });
     core.tick(5);
     expect(core.state.term).toBe(1);

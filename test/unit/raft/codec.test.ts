@@ -1,4 +1,4 @@
-// Frames: what is written is what is read, and nothing that comes in can throw.
+// Frames round-trip, and no input makes the decoder throw.
 
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
@@ -25,7 +25,7 @@ const member = fc
   .map((name) => asId<MemberId>(name));
 const members = fc.uniqueArray(member, { minLength: 1, maxLength: 5 });
 const payload = fc.uint8Array({ maxLength: 50 });
-/** Anything but the beginning of a membership entry. */
+/** Any payload that is not a membership entry. */
 const content = payload.filter((bytes) => bytes[0] !== MEMBERSHIP_ENTRY_TAG);
 const envelope = { from: fc.constant(memberId(2)), to: fc.constant(memberId(1)), term };
 const meta = fc.record({
@@ -44,7 +44,7 @@ const meta = fc.record({
     .map((one) => ({ ...one, learners: one.learners.filter((learner) => !one.voters.includes(learner)) })),
 });
 
-/** Entries follow prevIndex without gaps, with terms that do not decrease and do not pass the sender's. */
+/** Entries follow prevIndex without gaps. Their terms do not decrease or exceed the sender's. */
 const append: fc.Arbitrary<Message> = fc
   .record({
     prevIndex: fc.nat(1_000_000),
@@ -112,7 +112,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe("membership entries", () => {
-  it("come back as they were, inside an append too", () => {
+  it("round-trip, also inside an append", () => {
     fc.assert(
       fc.property(meta, ({ membership }) => {
         const payload = encodeMembershipEntry(membership);
@@ -123,7 +123,7 @@ describe("membership entries", () => {
     );
   });
 
-  it("that are garbage are refused with the whole frame, and never throw", () => {
+  it("invalidate the whole frame if malformed, without throwing", () => {
     fc.assert(
       fc.property(payload, (garbage) => {
         const tagged = Uint8Array.of(0xc1, 1, ...garbage);
@@ -145,7 +145,7 @@ describe("membership entries", () => {
     );
   });
 
-  it("of an unknown version, without voters, or with a voter that is a learner too are no memberships", () => {
+  it("are rejected with an unknown version, no voters, or a voter that is also a learner", () => {
     const one = { voters: [memberId(1)], outgoing: [], learners: [], contacts: {} };
     const payload = encodeMembershipEntry(one);
     payload[1] = 2;
@@ -154,7 +154,7 @@ describe("membership entries", () => {
     expect(decodeMembershipEntry(encodeMembershipEntry({ ...one, learners: one.voters }))).toBeNull();
   });
 
-  it("with more contacts than could be packed again are no memberships: a snapshot of them would end the member", () => {
+  it("are rejected with more contacts than can be encoded again", () => {
     const contacts = (count: number): Record<string, unknown> =>
       Object.fromEntries(
         Array.from({ length: count }, (_, i) => [`m${i}`, { raftAddress: "a", apiAddress: "b" }]),
@@ -164,14 +164,14 @@ describe("membership entries", () => {
     expect(unpackMembership(pack({ ...one, contacts: contacts(2 * MEMBERS_MAX + 1) }))).toBeNull();
   });
 
-  it("of old, without contacts, have none", () => {
+  it("decode with no contacts from the older encoding", () => {
     const old = pack({ voters: ["m1"], outgoing: [], learners: [] });
     expect(unpackMembership(old)).toEqual({ voters: ["m1"], outgoing: [], learners: [], contacts: {} });
   });
 });
 
 describe("messages", () => {
-  it("come back as they were", () => {
+  it("round-trip", () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent), memberId(2), memberId(1))).toEqual({
@@ -183,7 +183,7 @@ describe("messages", () => {
     );
   });
 
-  it("that are cut short or too long are refused", () => {
+  it("are rejected if truncated or too long", () => {
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const frame = encodeMessage(sent);
@@ -197,7 +197,7 @@ describe("messages", () => {
     );
   });
 
-  it("that are garbage never throw", () => {
+  it("never make the decoder throw on garbage", () => {
     fc.assert(
       fc.property(fc.nat(40), fc.uint8Array({ maxLength: 200 }), (code, garbage) => {
         const decoded = decodeMessage(Uint8Array.of(code, ...garbage), memberId(2), memberId(1));
@@ -207,7 +207,7 @@ describe("messages", () => {
     );
   });
 
-  it("whose entries are of a later term than the message, or of decreasing terms, are refused", () => {
+  it("are rejected if entry terms decrease or exceed the message's term", () => {
     const sent = fc.sample(append, 50).find((one) => one.kind === "append" && one.entries.length > 0);
     if (sent?.kind !== "append") throw new Error("no append among the samples");
     const one = { index: asIndex(sent.prevIndex + 1), payload: bytes("x") };
@@ -237,22 +237,22 @@ describe("the handshake", () => {
   };
   const groupId = asId<GroupId>("0123456789abcdef0123456789abcdef");
 
-  it("tells who speaks, where it is dialled and to which group it belongs, of members that are not known yet too", () => {
+  it("carries the sender's name, address and group id, even for an unknown member", () => {
     for (const greeting of [good, { ...good, from: memberId(9) }, { ...good, groupId }])
       expect(acceptHandshake(encodeHandshake(greeting), expected)).toEqual({ ok: true, value: greeting });
   });
 
   it.each([
     ["another cluster", { ...good, clusterName: "green" }, /green/],
-    ["somebody who claims to be us", { ...good, from: memberId(1) }, /our own name/],
-    ["a call meant for another member", { ...good, to: memberId(2) }, /meant for/],
-    ["what is no id of a group", { ...good, groupId: asId<GroupId>("0123") }, /malformed/],
-  ])("refuses %s", (_, greeting, reason) => {
+    ["a peer with our own name", { ...good, from: memberId(1) }, /this member's name/],
+    ["a handshake meant for another member", { ...good, to: memberId(2) }, /meant for/],
+    ["an invalid group id", { ...good, groupId: asId<GroupId>("0123") }, /malformed/],
+  ])("rejects %s", (_, greeting, reason) => {
     const refused = acceptHandshake(encodeHandshake(greeting), expected);
     expect(refused.ok ? "" : refused.error).toMatch(reason);
   });
 
-  it("refuses another protocol version", () => {
+  it("rejects another protocol version", () => {
     const frame = encodeHandshake(good);
     new DataView(frame.buffer).setUint32(5, 99);
     const refused = acceptHandshake(frame, expected);
@@ -269,8 +269,8 @@ describe("the handshake", () => {
   });
 });
 
-describe("entries to two members", () => {
-  it("are said to have the same frame only if they have", () => {
+describe("appends to two members", () => {
+  it("share a frame only if they encode to the same bytes", () => {
     fc.assert(
       fc.property(append, fc.boolean(), (one, hasEntries) => {
         if (one.kind !== "append") return;

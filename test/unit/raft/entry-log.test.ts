@@ -1,4 +1,4 @@
-// The log in memory against a plain list of all entries ever written.
+// The in-memory log against a plain array.
 
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
@@ -36,7 +36,7 @@ const terms = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 }).map((steps) =
 });
 
 describe("the log", () => {
-  it("answers after any appends, truncations and compactions as a plain list does", () => {
+  it("matches a plain array after any appends, truncations and compactions", () => {
     const action = fc.oneof(
       fc.record({ kind: fc.constant("append" as const), term: fc.nat(2) }),
       fc.record({ kind: fc.constant("truncate" as const), at: fc.nat(20) }),
@@ -68,7 +68,7 @@ describe("the log", () => {
     );
   });
 
-  it("finds the position from which a search for agreement goes on", () => {
+  it("finds the index at which to retry after a conflict", () => {
     fc.assert(
       fc.property(terms, fc.nat(14), fc.nat(30), fc.nat(12), (list, index, term, floor) => {
         fc.pre(floor <= list.length);
@@ -81,7 +81,7 @@ describe("the log", () => {
     );
   });
 
-  it("gives as many entries as fit, but at least one", () => {
+  it("returns as many entries as fit, but at least one", () => {
     fc.assert(
       fc.property(terms, fc.nat(400), fc.integer({ min: 1, max: 5 }), (list, bytesMax, countMax) => {
         const entries = entriesOfTerms(...list);
@@ -99,7 +99,7 @@ describe("the log", () => {
     );
   });
 
-  it("keeps a window in front of a snapshot, bounded by entries and by bytes", () => {
+  it("retains a trailing window before a snapshot, limited by entries and bytes", () => {
     const entries = entriesOfTerms(1, 1, 1, 1, 1, 1);
     const size = memoryBytes(entry(1, 1, "e1"));
     expect(trailingBase(logWith(entries), asIndex(5), 2, 10_000)).toBe(3);
@@ -109,7 +109,7 @@ describe("the log", () => {
     expect(trailingBase(logWith(entries), asIndex(5), 100, 0)).toBe(5);
   });
 
-  it("refuses gaps, terms that go back, and reads of what is gone", () => {
+  it("throws on gaps, decreasing terms and reads of compacted entries", () => {
     const log = logWith(entriesOfTerms(1, 2, 2), 1);
     expect(() => appendEntries(log, [entry(5, 2)])).toThrow(/follow/);
     expect(() => appendEntries(log, [entry(4, 1)])).toThrow(/decrease/);

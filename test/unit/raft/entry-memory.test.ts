@@ -1,4 +1,4 @@
-// What bounds on memory count for an entry, against what a process of Node really needs for it.
+// Compares the accounted memory of an entry with its measured cost in Node.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -13,12 +13,15 @@ function measured(payloadBytes: number): { resident: number; counted: number } {
 }
 
 describe("an entry in memory", () => {
-  it.each([8, 100, 1000])("of %i bytes counts for what it costs, and not for much more", (payloadBytes) => {
-    const payload = new Uint8Array(payloadBytes);
-    const counts = memoryBytes({ index: asIndex(1), term: asTerm(1), payload });
-    const { resident, counted } = measured(payloadBytes);
-    expect(counts).toBeGreaterThanOrEqual(resident);
-    expect(counts).toBeGreaterThanOrEqual(counted);
-    expect(counts).toBeLessThan(4 * counted);
-  });
+  it.each([8, 100, 1000])(
+    "of %i bytes is accounted at no less than its real cost, and not much more",
+    (payloadBytes) => {
+      const payload = new Uint8Array(payloadBytes);
+      const counts = memoryBytes({ index: asIndex(1), term: asTerm(1), payload });
+      const { resident, counted } = measured(payloadBytes);
+      expect(counts).toBeGreaterThanOrEqual(resident);
+      expect(counts).toBeGreaterThanOrEqual(counted);
+      expect(counts).toBeLessThan(4 * counted);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// What a leader sends unanswered, and how it finds back after losses.
+// The leader's flow control, and recovery from lost messages.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { type Progress, startSnapshotMode } from "../../../src/raft/replication/progress.ts";
@@ -16,7 +16,7 @@ function progressOf(core: OneCore, number: number): Progress {
 }
 
 describe("replication", () => {
-  it("probes with one append until it is answered, then sends ahead of the answers", () => {
+  it("probes with one append until it gets a response, then pipelines", () => {
     const core = new OneCore();
     core.lead();
     expect(progressOf(core, 2).mode.kind).toBe("probe");
@@ -28,7 +28,7 @@ describe("replication", () => {
     }
   });
 
-  it("stops at the messages in flight, and goes on with each answer", () => {
+  it("stops at the inflight message limit and resumes with each response", () => {
     const core = new OneCore({ tuning: { inflightMessagesMax: 2 } });
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -38,7 +38,7 @@ describe("replication", () => {
     expect(next.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[3, 2]]);
   });
 
-  it("stops at the bytes in flight", () => {
+  it("stops at the inflight byte limit", () => {
     const core = new OneCore({ tuning: { inflightBytesMax: 200 } });
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -46,7 +46,7 @@ describe("replication", () => {
     expect(sent).toEqual([1, 1, 0, 0]);
   });
 
-  it("cuts messages at their size", () => {
+  it("splits messages at the size limit", () => {
     const core = new OneCore({ tuning: { messageBytesMax: 250 } });
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -57,7 +57,7 @@ describe("replication", () => {
     expect(ofKind(out, "append").map(({ entries }) => entries.length)).toEqual([2, 2, 1]);
   });
 
-  it("an answer to a heartbeat lets a probe go again, and shows up a lost tail", () => {
+  it("a heartbeat response resumes probing and reveals lost appends", () => {
     const core = new OneCore();
     core.lead();
     expect(ofKind(core.hear(heartbeatReply(2, 1, 0)), "append")).toHaveLength(1);
@@ -75,7 +75,7 @@ describe("replication", () => {
     expect(ofKind(repair, "append")[0]?.entries).toHaveLength(1);
   });
 
-  it("a rejection that is out of date changes nothing", () => {
+  it("ignores a stale rejection", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -92,7 +92,7 @@ describe("replication", () => {
     expect(progressOf(core, 2)).toMatchObject({ match: 2, next: 3 });
   });
 
-  it("a member that cannot be reached is probed from what it is known to hold", () => {
+  it("probes an unreachable member from its match index", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -104,7 +104,7 @@ describe("replication", () => {
     expect(again.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[1, 2]]);
   });
 
-  it("tells followers of a commit at the next tick, not only at the next heartbeat", () => {
+  it("sends a new commit index at the next tick instead of the next heartbeat", () => {
     const core = new OneCore({
       tuning: { heartbeatTicks: 1000, electionMinTicks: 3000, electionMaxTicks: 4000 },
     });
@@ -145,7 +145,7 @@ const snapshotAt5 = {
   membership: { voters: [1, 2, 3].map(memberId), outgoing: [], learners: [], contacts: {} },
 };
 
-/** A leader that has begun to send its snapshot to member 2, two pieces of four bytes at a time. */
+/** A leader that has started sending its snapshot to member 2, with a window of two four-byte chunks. */
 function sendingSnapshot(): OneCore {
   const tuning = { snapshotChunkBytes: 4, snapshotWindowChunks: 2, laggardTicks: 30 };
   const core = new OneCore({ term: 1, snapshot: snapshotAt5, tuning });
@@ -157,7 +157,7 @@ function sendingSnapshot(): OneCore {
 }
 
 describe("catching up by snapshot", () => {
-  it("goes piece by piece, then on with entries", () => {
+  it("sends chunks, then continues with entries", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     cluster.crash(3);
@@ -176,7 +176,7 @@ describe("catching up by snapshot", () => {
     expect(cluster.member(3).applied).toEqual(cluster.member(1).applied);
   });
 
-  it("sends a lost piece again, and takes up a newer snapshot when there is one", () => {
+  it("resends a lost chunk, and switches to a newer snapshot if there is one", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     cluster.crash(3);
@@ -196,7 +196,7 @@ describe("catching up by snapshot", () => {
     expect(cluster.member(3).applied).toEqual(cluster.member(1).applied);
   });
 
-  /** Members 2, 3 … are being sent these snapshots; the newest is 9. */
+  /** Members 2, 3 and so on are receiving these snapshots. The newest is at index 9. */
   function sending(indexes: readonly number[]): OneCore {
     const membership = { ...snapshotAt5.membership, voters: [1, 2, 3, 4, 5, 6, 7, 8, 9].map(memberId) };
     const snapshotAt = (index: number) => ({ ...snapshotAt5, membership, index: asIndex(index) });
@@ -214,7 +214,7 @@ describe("catching up by snapshot", () => {
     [[5, 6, 7, 9], 9],
     [[5, 6, 7, 8], 8],
   ])(
-    "begins with the newest snapshot unless another transfer would have to begin anew: beside %j with %i",
+    "starts with the newest snapshot unless another transfer would have to restart: with %j in progress, sends %i",
     (indexes, begun) => {
       const core = sending(indexes);
       const needs = { kind: "append-rejected", ...from(9, core.state.term), prevIndex: asIndex(5) } as const;
@@ -222,19 +222,19 @@ describe("catching up by snapshot", () => {
       expect(progressOf(core, 9).mode).toMatchObject({ kind: "snapshot", meta: { index: begun } });
       const kept = snapshotsBeingSent(core.state);
       for (const index of indexes) expect(kept).toContain(index);
-      // It holds nothing yet, and is not made to begin anew either.
+      // The transfer is not restarted, although the follower has stored nothing yet.
       core.hear({ kind: "snapshot-progress", ...from(9, core.state.term), index: asIndex(begun), offset: 0 });
       expect(snapshotsBeingSent(core.state)).toEqual(kept);
     },
   );
 
-  it("begins with the newest snapshot if the log goes on from none of the others", () => {
+  it("starts with the newest snapshot if the log continues none of the pinned ones", () => {
     const core = sending([5, 6, 7, 8]);
     core.state.log.baseIndex = asIndex(9);
     expect(snapshotToSend(core.state, progressOf(core, 9))?.index).toBe(9);
   });
 
-  it("goes on with the snapshot that it has begun with when newer ones come", () => {
+  it("continues a started transfer when newer snapshots appear", () => {
     const core = sendingSnapshot();
     const progress = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5) } as const;
     core.hear({ ...progress, offset: 4 });
@@ -251,7 +251,7 @@ describe("catching up by snapshot", () => {
     expect(neededFrom(core.state)).toBe(5);
   });
 
-  it("begins anew with the newest when that one is gone, or when nothing of it has arrived", () => {
+  it("restarts with the newest snapshot if the old one is gone or none of it has arrived", () => {
     for (const anew of ["gone", "nothing"] as const) {
       const core = sendingSnapshot();
       core.hear(accepted(3, 2, 6));
@@ -267,7 +267,7 @@ describe("catching up by snapshot", () => {
     }
   });
 
-  it("keeps nothing for a member that is silent for long", () => {
+  it("retains nothing for a member that has been silent for too long", () => {
     const core = sendingSnapshot();
     for (let i = 0; i < 40; i++) {
       core.tick(1);
@@ -276,14 +276,14 @@ describe("catching up by snapshot", () => {
     expect([snapshotsBeingSent(core.state), neededFrom(core.state)]).toEqual([[], null]);
   });
 
-  it("does not send a piece twice because an answer came twice", () => {
+  it("does not resend a chunk on a duplicate response", () => {
     const core = sendingSnapshot();
     const answer = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 4 } as const;
     expect(core.hear(answer).chunkRequests.map(({ offset }) => offset)).toEqual([8]);
     expect(core.hear(answer).chunkRequests).toEqual([]);
   });
 
-  it("ends when the receiver comes to lead itself", () => {
+  it("is aborted when the receiver becomes the leader", () => {
     const core = new OneCore({ term: 1 });
     const meta = { index: asIndex(5), term: asTerm(1), membership: core.state.membership };
     core.hear({
@@ -299,7 +299,7 @@ describe("catching up by snapshot", () => {
     expect(core.state.receiving).toBeNull();
   });
 
-  it("hears other leaders at and below its index until the log is replaced, and after that", () => {
+  it("handles appends from other leaders at and below the snapshot's index, before and after the log is reset", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1, 1), commit: 1 });
     const meta = { index: asIndex(6), term: asTerm(1), membership: core.state.membership };
     core.hear({
@@ -311,7 +311,7 @@ describe("catching up by snapshot", () => {
       bytes: bytes("all"),
       done: true,
     });
-    // It is being published now; a leader of the next term knows the entries that it covers, and another one after it.
+    // While the snapshot is being published, the next term's leader sends the entries it covers and one more.
     const third = core.hear(append(3, 2, [2, 1], [entry(3, 1), entry(4, 1), entry(5, 1)], 2));
     expect(ofKind(third, "append-accepted").map(({ match }) => match)).toEqual([5]);
     core.only({ kind: "message", message: append(2, 3, [1, 1], [entry(2, 1)], 1) });
@@ -326,7 +326,7 @@ describe("catching up by snapshot", () => {
     expect([core.state.commit, logOf(core.state)]).toEqual([6, ["4:."]]);
   });
 
-  /** Member 3 has received the first piece of member 1's snapshot; then member 2 leads. */
+  /** Member 3 has received the first chunk of member 1's snapshot, then member 2 becomes the leader. */
   function leaderChanges(differs: boolean) {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
@@ -357,18 +357,18 @@ describe("catching up by snapshot", () => {
     return received.map((step) => (step.kind === "chunk" ? step.offset : step.kind));
   }
 
-  it("goes on where it was when another leader has the same one", () => {
+  it("resumes if the new leader has the same snapshot", () => {
     const steps = leaderChanges(false);
     expect(steps.slice(0, 3)).toEqual(["begin", 0, 4]);
     expect(new Set(steps).size).toBe(steps.length);
   });
 
-  it("starts from the beginning when the next leader's differs", () => {
+  it("restarts if the new leader's snapshot differs", () => {
     const steps = leaderChanges(true);
     expect(steps.slice(0, 5)).toEqual(["begin", 0, "abort", "begin", 0]);
   });
 
-  it("ends when entries have made it needless", () => {
+  it("is aborted when appended entries make it unnecessary", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1) });
     const meta = { index: asIndex(4), term: asTerm(1), membership: core.state.membership };
     const chunk = { kind: "snapshot-chunk", ...from(2, 1), meta, digest: "d", offset: 0 } as const;

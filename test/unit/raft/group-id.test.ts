@@ -1,5 +1,4 @@
-// The id of a group: drawn once, carried on by every membership, and insisted on. Equal index and term mean equal entries
-// only among members that have it in common.
+// The group id is generated once, carried by every membership, and enforced between peers.
 import { describe, expect, it } from "vitest";
 import { asId, asIndex, asTerm, type GroupId } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
@@ -25,8 +24,8 @@ function membershipEntry(index: number, term: number, membership: Membership) {
   return { index: asIndex(index), term: asTerm(term), payload: encodeMembershipEntry(membership) };
 }
 
-describe("the id of a group", () => {
-  it("is 16 random bytes of the generator, in hex", () => {
+describe("the group id", () => {
+  it("is 16 random bytes in hex", () => {
     const random = seededRandom("ids");
     const drawn = Array.from({ length: 20 }, () => drawGroupId(random));
     for (const id of drawn) expect(id).toMatch(/^[0-9a-f]{32}$/);
@@ -34,7 +33,7 @@ describe("the id of a group", () => {
     expect(drawGroupId(seededRandom("ids"))).toBe(drawn[0]);
   });
 
-  it("is written with the membership; memberships of old have none, and what is no id is none", () => {
+  it("is encoded with the membership, optional in older encodings, and validated", () => {
     const membership = { ...three, groupId: ONE };
     expect(decodeMembershipEntry(encodeMembershipEntry(membership))).toEqual(membership);
     expect(unpackMembership(packMembership(three))).toEqual(three);
@@ -43,7 +42,7 @@ describe("the id of a group", () => {
       expect(unpackMembership(packMembership({ ...three, groupId: bad as GroupId }))).toBeNull();
   });
 
-  it("is in the very first entry of a group, and in every membership after it", () => {
+  it("is in a group's first entry and in every later membership", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
     const founding = decodeMembershipEntry(cluster.core(1).log.entries[0]?.payload ?? new Uint8Array(0));
@@ -62,7 +61,7 @@ describe("the id of a group", () => {
     expect(groupIdOf(cluster.core(2))).toBe(founding?.groupId);
   });
 
-  it("is insisted on by its founder only once it is durable there", () => {
+  it("is enforced by the first leader only once it is durable there", () => {
     const core = new OneCore({ membership: three });
     core.lead();
     expect(groupIdOf(core.state)).toMatch(/^[0-9a-f]{32}$/);
@@ -75,7 +74,7 @@ describe("the id of a group", () => {
     expect(groupIdOf(hasty.state)).not.toBeNull();
   });
 
-  it("comes without the founders' addresses, which the first change of members writes down", () => {
+  it("is written without the initial members' addresses, which the first membership change adds", () => {
     const contacts = Object.fromEntries(
       three.voters.map((id) => [id, { raftAddress: `raft ${id}`, apiAddress: `api ${id}` }]),
     );
@@ -88,7 +87,7 @@ describe("the id of a group", () => {
     expect(core.state.membership.contacts).toEqual({ ...contacts, m4: contact });
   });
 
-  it("is kept by a restart, and by a snapshot", () => {
+  it("survives a restart and a snapshot", () => {
     const founding = membershipEntry(1, 1, { ...three, groupId: ONE });
     const restarted = new OneCore({ term: 1, membership: three, entries: [founding, entry(2, 1, "a")] });
     expect(groupIdOf(restarted.state)).toBe(ONE);
@@ -96,14 +95,14 @@ describe("the id of a group", () => {
     expect(groupIdOf(new OneCore({ term: 1, membership: three, snapshot }).state)).toBe(TWO);
   });
 
-  it("is not insisted on by one that makes up for lost data: a recovered group's log begins under another", () => {
+  it("is not taken from the log during repair, because a recovered group's log starts with the old id", () => {
     const entries = [membershipEntry(1, 1, { ...three, groupId: ONE }), entry(2, 1, "a")];
     const core = new OneCore({ term: 1, membership: three, entries });
     core.state.healing = { ...new OneCore({ forgetful: true }).state.healing } as never;
     expect(groupIdOf(core.state)).toBeNull();
   });
 
-  it("is insisted on by one that makes up for lost data if it was noted beside its log, and it founds no other", () => {
+  it("is taken from the group file during repair, and blocks bootstrap", () => {
     const damaged = new OneCore({ membership: three, forgetful: true, groupId: TWO });
     expect(groupIdOf(damaged.state)).toBe(TWO);
     damaged.tick(100);
@@ -117,7 +116,7 @@ describe("the id of a group", () => {
     expect(groupIdOf(recovered.state)).toBe(ONE);
   });
 
-  it("is noted beside the log once a majority has it, not before", () => {
+  it("is written to the group file only once it is committed", () => {
     const core = new OneCore({ membership: three });
     core.lead();
     expect([groupIdOf(core.state) !== null, groupToRemember(core.state)]).toEqual([true, null]);
@@ -125,7 +124,7 @@ describe("the id of a group", () => {
     expect(groupToRemember(core.state)).toBe(groupIdOf(core.state));
   });
 
-  it("is not noted where the log goes on under another: the note of a recovered group stays, though its snapshot is older", () => {
+  it("is not overwritten in the group file by the older id in a recovered group's snapshot", () => {
     const snapshot = { index: asIndex(9), term: asTerm(1), membership: { ...three, groupId: ONE } };
     const alone = { ...votersOnly([memberId(1)]), groupId: TWO };
     const entries = [entry(10, 1, "a"), membershipEntry(11, 2, alone)];
@@ -133,7 +132,7 @@ describe("the id of a group", () => {
     expect([core.state.commit, groupIdOf(core.state), groupToRemember(core.state)]).toEqual([9, TWO, null]);
   });
 
-  it("is the newest of a log that was recovered, at once", () => {
+  it("is the newest id in a recovered log, even before it commits", () => {
     const alone = { ...votersOnly([memberId(1)]), groupId: TWO };
     const others = { ...alone, learners: [memberId(5)] };
     const entries = [
@@ -149,8 +148,8 @@ describe("the id of a group", () => {
   });
 });
 
-describe("a founder that needs nobody's vote", () => {
-  it("stands at once, unless it has heard a leader, though that one knows of no group", () => {
+describe("a sole initial member", () => {
+  it("campaigns immediately, unless it has heard from a leader, even one without a group id", () => {
     const alone = { membership: votersOnly([memberId(1)]), forgetful: true };
     const founder = new OneCore(alone);
     founder.tick();
@@ -164,7 +163,7 @@ describe("a founder that needs nobody's vote", () => {
     expect([wiped.state.role.kind, wiped.state.term]).toEqual(["follower", 4]);
   });
 
-  it("does not, either, when somebody has stood with a log, and votes for that one", () => {
+  it("does not campaign after a vote request from a candidate with a log, and votes for it", () => {
     const wiped = new OneCore({ membership: votersOnly([memberId(1)]), forgetful: true });
     expect(ofKind(wiped.hear(vote(2, 4, [9, 3])), "vote-reply")[0]?.granted).toBe(true);
     wiped.tick(100);
@@ -176,8 +175,8 @@ describe("a founder that needs nobody's vote", () => {
   });
 });
 
-describe("a group of old", () => {
-  it("gets an id by the next leader, which counts once it is committed", () => {
+describe("a group that predates ids", () => {
+  it("gets an id from its next leader, which is enforced once committed", () => {
     const core = new OneCore({ term: 1, membership: three, entries: entriesOfTerms(1) });
     core.lead();
     expect(decodeMembershipEntry(core.state.log.entries[1]?.payload ?? new Uint8Array(0))).toMatchObject(
@@ -188,7 +187,7 @@ describe("a group of old", () => {
     expect(groupIdOf(core.state)).toBe(core.state.membership.groupId);
   });
 
-  it("may replace an id that was not committed: whoever holds it does not insist on it", () => {
+  it("can replace an uncommitted id, which no member enforces", () => {
     const entries = [entry(1, 1, "a"), membershipEntry(2, 1, { ...three, groupId: ONE })];
     const core = new OneCore({ term: 1, membership: three, entries });
     expect([core.state.membership.groupId, groupIdOf(core.state)]).toEqual([ONE, null]);
@@ -196,7 +195,7 @@ describe("a group of old", () => {
     expect(groupIdOf(core.state)).toBe(TWO);
   });
 
-  it("gets none while its membership is not settled", () => {
+  it("gets no id while a membership change is uncommitted", () => {
     const grown = votersOnly([1, 2].map(memberId));
     const entries = [entry(1, 1, "a"), membershipEntry(2, 1, grown)];
     const core = new OneCore({ term: 1, membership: three, entries });
@@ -205,7 +204,10 @@ describe("a group of old", () => {
   });
 });
 
-/** In virtual time. @returns whether it was done */
+/**
+ * Runs in virtual time.
+ * @returns true if the change succeeded
+ */
 async function changed(cluster: NodeCluster, wanted: MembershipChange): Promise<boolean> {
   let outcome: boolean | undefined;
   const settle = (value: boolean) => () => {
@@ -216,7 +218,7 @@ async function changed(cluster: NodeCluster, wanted: MembershipChange): Promise<
   return outcome === true;
 }
 
-/** A cluster that one member founded, and that two have joined since. */
+/** A cluster that one member bootstrapped and two joined later. */
 async function grown(): Promise<NodeCluster> {
   const cluster = new NodeCluster(1);
   await cluster.start();
@@ -236,7 +238,7 @@ function groups(hosts: readonly Host[]) {
 }
 
 describe("a member that has lost its log", () => {
-  it("insists on the group that it was in, and has nothing to do with another under the same names", async () => {
+  it("enforces its previous group id and rejects another group with the same member names", async () => {
     const cluster = await grown();
     const [one, two, three] = [cluster.host(1), cluster.host(2), cluster.host(3)];
     const old = two.node.status().groupId;
@@ -263,7 +265,7 @@ describe("a member that has lost its log", () => {
     expect(met.map(({ facts }) => facts?.ours)).toContain(old);
   });
 
-  it("is brought back by its group", async () => {
+  it("is repaired by its group", async () => {
     const cluster = await grown();
     const two = cluster.host(2);
     const old = two.node.status().groupId;
@@ -279,8 +281,8 @@ describe("a member that has lost its log", () => {
   });
 });
 
-describe("a founder that is wiped after its cluster has grown", () => {
-  it("founds nothing while another member can call it, and is brought back by the others", async () => {
+describe("an initial member that is wiped after its cluster has grown", () => {
+  it("does not bootstrap while another member can reach it, and is repaired", async () => {
     const cluster = await grown();
     const [id] = groups(cluster.hosts);
     expect(groups(cluster.hosts)).toEqual([id, id, id]);
@@ -297,7 +299,7 @@ describe("a founder that is wiped after its cluster has grown", () => {
     expect(groups([one, two])).toEqual([id, id]);
   });
 
-  it("that nobody could call founds another cluster, which never becomes one with the old", async () => {
+  it("bootstraps a second cluster if unreachable, and the two never merge", async () => {
     const cluster = await grown();
     const [one, two, three] = [cluster.host(1), cluster.host(2), cluster.host(3)];
     const old = two.node.status().groupId;
@@ -332,7 +334,7 @@ describe("a founder that is wiped after its cluster has grown", () => {
     expect(one.machine.texts).toEqual(["new"]);
   });
 
-  it("is complained of once by each that meets it, and complains of each once, however often they call", async () => {
+  it("logs the group mismatch once on each side, however often they reconnect", async () => {
     const cluster = await grown();
     const one = cluster.host(1);
     cluster.kill(one);

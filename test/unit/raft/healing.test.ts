@@ -1,4 +1,4 @@
-// A member that lost data never votes with what it lost.
+// Log repair: a member that has lost data must not vote as if it still had it.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { CoreCluster, entriesOfTerms, entry, logOf, memberId } from "./support/core-cluster.ts";
@@ -32,8 +32,8 @@ function target(term: number, index: number, nonce: number) {
   return { kind: "heal-target", ...from(2, term), index: asIndex(index), nonce } as const;
 }
 
-describe("a damaged member", () => {
-  it("grants no vote and no pre-vote, and does not stand", () => {
+describe("a member with a corrupt log", () => {
+  it("grants no vote or pre-vote, and does not campaign", () => {
     const core = damaged();
     expect(ofKind(core.hear(vote(2, 3, [9, 3])), "vote-reply")[0]?.granted).toBe(false);
     expect(ofKind(core.hear(preVote(2, 3, [9, 3])), "pre-vote-reply")[0]?.granted).toBe(false);
@@ -41,7 +41,7 @@ describe("a damaged member", () => {
     expect(core.state.role.kind).toBe("follower");
   });
 
-  it("asks the leader at its first word and at its heartbeats, until it is answered", () => {
+  it("requests repair on the leader's first message and on each heartbeat until it gets a target", () => {
     const core = damaged();
     const asked = (out: ReturnType<OneCore["hear"]>) => ofKind(out, "heal-request").length;
     expect(asked(core.hear(append(2, 2, [2, 1])))).toBe(1);
@@ -51,7 +51,7 @@ describe("a damaged member", () => {
     expect(asked(core.hear(heartbeat(2, 2)))).toBe(0);
   });
 
-  it("is whole when its log is durable up to the target, and says so durably", () => {
+  it("finishes the repair when its log is durable up to the target, and persists that", () => {
     const core = damaged();
     core.hear(append(2, 2, [2, 1]));
     core.hear(target(2, 4, 5));
@@ -65,7 +65,7 @@ describe("a damaged member", () => {
     expect(after.write?.hardState).toMatchObject({ term: 2, healing: false });
   });
 
-  it("starts over when the term changes, and believes no answer to an earlier start", () => {
+  it("restarts the repair in a new term, and ignores a response to an earlier process", () => {
     const core = damaged();
     core.hear(append(2, 2, [2, 1]));
     core.hear(target(2, 2, 4));
@@ -75,7 +75,7 @@ describe("a damaged member", () => {
     expect(core.state.healing?.target).toBeNull();
   });
 
-  it("votes for nobody else in the term in which it was healed", () => {
+  it("votes for no other candidate in the term of its repair", () => {
     const core = damaged();
     core.hear(append(2, 2, [2, 1]));
     core.hear(target(2, 2, 5));
@@ -85,7 +85,7 @@ describe("a damaged member", () => {
     expect(core.state.votedFor).toBe(memberId(2));
   });
 
-  it("is filled again, whatever the leader believed of it", () => {
+  it("catches up whatever match index the leader had", () => {
     const cluster = founded(3, "a", "b", "c");
     cluster.damage(2, 3);
     rest(cluster, 6);
@@ -94,7 +94,7 @@ describe("a damaged member", () => {
     expect(cluster.member(2).disk.hardState.healing).toBe(false);
   });
 
-  it("cannot make a leader of a member that lacks what only it and a dead one had", () => {
+  it("cannot elect a member that lacks an entry held only by itself and a dead member", () => {
     const cluster = founded(3);
     cluster.propose(1, "only on m1 and m2");
     cluster.settle(({ to }) => to !== memberId(3));
@@ -110,7 +110,7 @@ describe("a damaged member", () => {
   });
 });
 
-/** Those that are up tick and hear each other. */
+/** Ticks the running members and delivers their messages. */
 function rest2(cluster: CoreCluster, ticks: number): void {
   for (let i = 0; i < ticks; i++) {
     for (const [number, up] of [2, 3].map((one) => [one, cluster.member(one).up] as const)) {
@@ -121,7 +121,7 @@ function rest2(cluster: CoreCluster, ticks: number): void {
 }
 
 describe("a member with an empty disk", () => {
-  it("promises nothing until a leader has answered: no acknowledgement, no answer to a round", () => {
+  it("acknowledges no entries or rounds until a leader has sent a target", () => {
     const core = new OneCore({ forgetful: true });
     const out = core.hear(append(2, 1, [0, 0], [entry(1, 1, "a")]));
     expect(out.messages.map(({ kind }) => kind)).toEqual(["heal-request"]);
@@ -131,7 +131,7 @@ describe("a member with an empty disk", () => {
     expect(core.state.log.entries).toEqual([]);
   });
 
-  it("says so with its votes, which count only if every voter agrees", () => {
+  it("marks its votes as amnesiac, so they count only in a unanimous election", () => {
     const fresh = new OneCore({ forgetful: true });
     expect(ofKind(fresh.hear(vote(2, 1, [0, 0])), "vote-reply")[0]).toMatchObject({
       granted: true,
@@ -146,7 +146,7 @@ describe("a member with an empty disk", () => {
     expect(core.state.role.kind).toBe("candidate");
   });
 
-  it("founds a cluster together with all others, and with no fewer", () => {
+  it("bootstraps a cluster only together with all other initial members", () => {
     const cluster = new CoreCluster(3);
     for (let i = 0; i < 100; i++) {
       for (const number of [1, 2]) cluster.tick(number);
@@ -160,9 +160,9 @@ describe("a member with an empty disk", () => {
     for (const { core } of cluster.members.values()) expect(core.healing).toBeNull();
   });
 
-  it("is not told by an old leader what a newer one knows: the other voters have to answer first", () => {
+  it("gets no target from a stale leader, because all other voters must confirm it first", () => {
     const cluster = founded(3, "a");
-    // m2 leads term 2 with the vote of m3, while m1, cut off, still believes to lead term 1.
+    // m2 leads term 2 with m3's vote, while the partitioned m1 still acts as the leader of term 1.
     const cut = ({ from: a, to: b }: { from: string; to: string }): boolean => a === "m1" || b === "m1";
     cluster.core(3).leaderHeardAt = Number.NEGATIVE_INFINITY;
     cluster.campaign(2);
@@ -171,7 +171,7 @@ describe("a member with an empty disk", () => {
     cluster.settle((message) => !cut(message));
     expect(cluster.core(2).commit).toBe(4);
     cluster.drop(() => true);
-    // Its disk wiped, m3 meets m1 only.
+    // After its disk is wiped, m3 can reach only m1.
     cluster.wipe(3);
     cluster.propose(1, "older");
     for (let i = 0; i < 10; i++) {
@@ -186,7 +186,7 @@ describe("a member with an empty disk", () => {
     expect(cluster.core(3).healing).toBeNull();
   });
 
-  it("marks itself before it stores a snapshot, without which it would look whole after a crash", () => {
+  it("persists the repair flag before storing a snapshot", () => {
     const core = new OneCore({ forgetful: true });
     core.hear(heartbeat(2, 1));
     core.hear(target(1, 9, core.state.healing?.nonce ?? -1));
@@ -206,7 +206,7 @@ describe("a member with an empty disk", () => {
     expect(core.hear(chunk).receive.map(({ kind }) => kind)).toEqual(["begin", "chunk"]);
   });
 
-  it("keeps that mark when the term changes, for the snapshot may be on its way to the disk", () => {
+  it("keeps the repair flag across a term change, because the snapshot may still be written", () => {
     const core = new OneCore({ forgetful: true });
     const meta = { index: asIndex(5), term: asTerm(1), membership: core.state.membership };
     const bytes = new Uint8Array(4);

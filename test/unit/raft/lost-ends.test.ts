@@ -1,5 +1,5 @@
-// Two of three members lose the ends of their logs and do not know it. Whatever happens then, the third gives up nothing that
-// it knows to be committed: either it brings the others up to date, or an operator is asked.
+// Two of three members silently lose the tails of their logs. The third never discards an entry that it knows to be
+// committed: it either repairs the others or stops for an operator.
 import { expect, it } from "vitest";
 import { below, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import { CoreCluster, logOf, numberOf } from "./support/core-cluster.ts";
@@ -8,7 +8,7 @@ import { calm, proposeAnywhere, rest } from "./support/schedule.ts";
 const SEEDS = 30;
 const STEPS = 1500;
 
-/** @returns how it ended */
+/** @returns the outcome */
 function run(name: string): "kept by all" | "stopped" {
   const random = seededRandom(name);
   const cluster = new CoreCluster(3, { seed: name });
@@ -46,7 +46,7 @@ function run(name: string): "kept by all" | "stopped" {
   return "kept by all";
 }
 
-it("what a member knows to be committed is kept, or all stop", () => {
+it("entries known to be committed survive, or the members stop", () => {
   const ends = Array.from({ length: SEEDS }, (_, seed) => run(`lost ends ${seed}`));
   expect(ends.filter((end) => end === "kept by all").length).toBeGreaterThan(SEEDS / 10);
   expect(ends.filter((end) => end === "stopped").length).toBeGreaterThan(SEEDS / 10);

@@ -1,4 +1,4 @@
-// Quorums against a deliberately simple reference: try every value, count heads.
+// Quorum calculations against a brute-force reference.
 
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../../src/kernel/ids.ts";
@@ -58,7 +58,7 @@ describe("voteResult", () => {
 });
 
 describe("members", () => {
-  it("are listed once each, and voters of either configuration vote", () => {
+  it("are listed once each, and the voters of both configurations vote", () => {
     fc.assert(
       fc.property(membership, (config) => {
         const all = everyMember(config);

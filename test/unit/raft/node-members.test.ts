@@ -1,4 +1,4 @@
-// Whole nodes whose members come and go, and what a follower makes of the end of its leader's process.
+// Complete nodes under membership changes and leader crashes.
 import { describe, expect, it } from "vitest";
 import { MembershipError } from "../../../src/raft/membership/membership-error.ts";
 import type { Membership, MembershipChange } from "../../../src/raft/types.ts";
@@ -16,7 +16,7 @@ function addition(number: number): MembershipChange {
   return { kind: "add-learner", id, contact: { raftAddress: id, apiAddress: `api ${id}` } };
 }
 
-/** By the leader, in virtual time. Rejects as the node does. */
+/** Runs the change on the leader, in virtual time. Rejects if the node does. */
 async function change(cluster: NodeCluster, wanted: MembershipChange): Promise<Membership> {
   let outcome: { ok: true; value: Membership } | { ok: false; error: MembershipError } | undefined;
   cluster
@@ -35,7 +35,7 @@ async function change(cluster: NodeCluster, wanted: MembershipChange): Promise<M
   return outcome.value;
 }
 
-/** As soon as the leader knows that the learner has caught up. */
+/** Promotes the learner as soon as the leader sees it caught up. */
 async function promote(cluster: NodeCluster, number: number): Promise<Membership> {
   for (;;) {
     try {
@@ -61,7 +61,7 @@ function host(cluster: NodeCluster, number: number) {
 }
 
 describe("a member that joins", () => {
-  it("waits, is caught up though it knew nobody, votes, and keeps the others' quorum", async () => {
+  it("catches up without knowing any peer, then votes and counts toward the quorum", async () => {
     const cluster = await started();
     await commit(cluster, "before", [1, 2, 3]);
     const four = cluster.join(4);
@@ -86,7 +86,7 @@ describe("a member that joins", () => {
     expect(four.machine.texts).toEqual(["before", "learnt", "three of four", "after its restart"]);
   });
 
-  it("joins by a snapshot when the log does not reach back, and by a leader elected meanwhile", async () => {
+  it("joins by snapshot if the log is compacted, and across a leader change", async () => {
     const cluster = await started(3, { tuning: { trailingEntriesMax: 2, snapshotChunkBytes: 16 } });
     for (let i = 0; i < 20; i++) await commit(cluster, `e${i}`, [1, 2, 3]);
     for (const { node, machine } of cluster.hosts)
@@ -105,7 +105,7 @@ describe("a member that joins", () => {
 });
 
 describe("a member that is removed", () => {
-  it("hears of it and disturbs nobody; the leader too, after it has handed over", async () => {
+  it("learns of its removal and does not disrupt the cluster, even if it was the leader", async () => {
     const cluster = await started(5);
     const old = cluster.leader();
     const number = Number(old.id.slice(1));
@@ -120,7 +120,7 @@ describe("a member that is removed", () => {
     expect(old.node.status().role).toBe("follower");
   });
 
-  it("makes room for another one of a new name: a machine is replaced", async () => {
+  it("can be replaced by a member with a new name", async () => {
     const cluster = await started();
     const [dead] = cluster.followers();
     if (dead === undefined) throw new Error("no follower");
@@ -139,7 +139,7 @@ describe("a member that is removed", () => {
 });
 
 describe("a leader whose process is killed", () => {
-  it("is followed by another within tens of milliseconds, since its machine refuses connections", async () => {
+  it("is replaced within tens of milliseconds, because its host refuses connections", async () => {
     const times: number[] = [];
     for (let seed = 1; seed <= 15; seed++) {
       const cluster = await started(3, { seed });
@@ -148,12 +148,12 @@ describe("a leader whose process is killed", () => {
       times.push(await cluster.clock.until(() => cluster.readyLeader() !== undefined));
     }
     times.sort((a, b) => a - b);
-    // Some of the elections are split, and those wait for the next one.
+    // Some elections split the vote and take another timeout.
     expect(times[7]).toBeLessThanOrEqual(60);
     expect(times.at(-1)).toBeLessThanOrEqual(1500);
   });
 
-  it("is waited for when its machine is dark: nobody can tell it from a slow one", async () => {
+  it("is replaced only after the election timeout if its host is unreachable", async () => {
     const cluster = await started();
     await cluster.clock.advance(500);
     cluster.losePower(cluster.leader());
@@ -161,7 +161,7 @@ describe("a leader whose process is killed", () => {
     expect(ms).toBeGreaterThan(250);
   });
 
-  it("that was only cut off does not lose its office by it", async () => {
+  it("is not deposed early if it was only partitioned", async () => {
     const cluster = await started();
     await cluster.clock.advance(500);
     const leader = cluster.leader();
@@ -176,7 +176,7 @@ describe("a leader whose process is killed", () => {
   });
 });
 
-it("all members know which format all read: the last one that is upgraded raises it, an older learner lowers it", async () => {
+it("the common format rises when the last member is upgraded, and falls when an older learner joins", async () => {
   const cluster = await started();
   const formats = () => cluster.hosts.map(({ node }) => node.status().commonFormat);
   cluster.format = 4;

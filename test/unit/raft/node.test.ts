@@ -1,4 +1,4 @@
-// Nodes as their users see them, under virtual time.
+// Raft nodes through their public interface, in virtual time.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { type ProposeResult, type RaftStatus, ReadIndexError } from "../../../src/raft/index.ts";
@@ -33,7 +33,7 @@ describe("a cluster of nodes", () => {
     }
   });
 
-  it("tells each proposal the index at which it is then committed", async () => {
+  it("returns the index at which each proposal then commits", async () => {
     const cluster = await started();
     const index = cluster.propose("a", "b", "c");
     await cluster.clock.until(allHave(cluster, "c"));
@@ -41,7 +41,7 @@ describe("a cluster of nodes", () => {
     expect(entry === undefined ? undefined : text(entry.payload)).toBe("c");
   });
 
-  it("gathers the proposals of one turn into one append and one write", async () => {
+  it("batches the proposals of one tick into one append and one write", async () => {
     const cluster = await started();
     const leader = cluster.leader();
     await cluster.clock.advance(100);
@@ -52,7 +52,7 @@ describe("a cluster of nodes", () => {
     expect(leader.node.status().commit).toBe(leader.node.status().last);
   });
 
-  it("keeps several rounds under way, and gathers more when the disk is slow", async () => {
+  it("pipelines writes, and batches more when the disk is slow", async () => {
     const cluster = await started();
     const leader = cluster.leader();
     leader.storage.delayMs = 50;
@@ -65,7 +65,7 @@ describe("a cluster of nodes", () => {
     await cluster.clock.until(allHave(cluster, "y39"));
   });
 
-  it("says not-leader on a follower, and who leads", async () => {
+  it("returns not-leader and the leader's id on a follower", async () => {
     const cluster = await started();
     await cluster.clock.advance(100);
     const leader = cluster.leader();
@@ -81,7 +81,7 @@ describe("a cluster of nodes", () => {
     expect(roles.map(({ ready }) => ready)).toEqual([false, true]);
   });
 
-  it("refuses proposals beyond the bytes that may be uncommitted", async () => {
+  it("rejects proposals above the uncommitted bytes limit", async () => {
     const cluster = await started(3, { tuning: { uncommittedBytesMax: 8500 } });
     const leader = cluster.leader();
     for (const follower of cluster.followers()) cluster.network.cut(leader.id, follower.id);
@@ -107,7 +107,7 @@ describe("failover", () => {
     expect(times.at(-1)).toBeLessThanOrEqual(1500);
   });
 
-  it("keeps what was committed, and the old leader drops what was not", async () => {
+  it("retains committed entries, and the old leader discards uncommitted ones", async () => {
     const cluster = await started();
     cluster.propose("kept");
     await cluster.clock.until(allHave(cluster, "kept"));
@@ -123,7 +123,7 @@ describe("failover", () => {
     for (const { machine } of cluster.hosts) expect(machine.texts).toEqual(["kept", "next"]);
   });
 
-  it("forgets proposals that still wait for their round when leadership is lost", async () => {
+  it("drops batched proposals when leadership is lost", async () => {
     const cluster = await started(3, { tuning: { storageStallMs: 60_000 } });
     const old = cluster.leader();
     old.storage.delayMs = 3000;
@@ -142,7 +142,7 @@ describe("failover", () => {
     for (const { machine } of cluster.hosts) expect(machine.texts).toEqual(["end"]);
   });
 
-  it("brings back all state when every member is killed and started again", async () => {
+  it("recovers all state after every member is killed and restarted", async () => {
     const cluster = await started();
     cluster.propose("a", "b");
     await cluster.clock.until(allHave(cluster, "b"));
@@ -154,7 +154,7 @@ describe("failover", () => {
     for (const { machine } of cluster.hosts) expect(machine.texts).toEqual(["a", "b"]);
   });
 
-  it("does not start an election after a pause of the process while the leader's messages wait", async () => {
+  it("does not campaign after a process pause while the leader's messages are buffered", async () => {
     const cluster = await started();
     const term = cluster.leader().node.status().term;
     await cluster.clock.advance(100);
@@ -163,7 +163,7 @@ describe("failover", () => {
     expect(cluster.leader().node.status().term).toBe(term);
   });
 
-  it("hands leadership over on a graceful stop, faster than a timeout would", async () => {
+  it("transfers leadership on a graceful stop, faster than an election timeout", async () => {
     const cluster = await started();
     const old = cluster.leader();
     await cluster.clock.advance(100);
@@ -176,7 +176,7 @@ describe("failover", () => {
     expect(old.node.propose(bytes("x"))).toEqual({ ok: false, reason: "stopped", leader: null });
   });
 
-  it("commits what was proposed before a transfer, and refuses what comes during it", async () => {
+  it("commits proposals made before a transfer, and rejects those made during it", async () => {
     const cluster = await started();
     const old = cluster.leader();
     await cluster.clock.advance(100);
@@ -191,7 +191,7 @@ describe("failover", () => {
 });
 
 describe("reads", () => {
-  it("resolve to an index that holds all that was committed, once it is applied", async () => {
+  it("resolve to an index that covers all committed entries, once it is applied", async () => {
     const cluster = await started();
     const index = cluster.propose("a");
     await cluster.clock.until(allHave(cluster, "a"));
@@ -200,7 +200,7 @@ describe("reads", () => {
     await expect(read).resolves.toBeGreaterThanOrEqual(index);
   });
 
-  it("share one round of heartbeats when they come together", async () => {
+  it("share one heartbeat round when they arrive together", async () => {
     const cluster = await started();
     await cluster.clock.advance(101);
     const frames = cluster.network.frames;
@@ -210,7 +210,7 @@ describe("reads", () => {
     expect(cluster.network.frames - frames).toBeLessThanOrEqual(12);
   });
 
-  it("that come one by one while a round is under way gather for the next round", async () => {
+  it("are batched for the next round while one is in flight", async () => {
     const cluster = await started();
     await cluster.clock.advance(101);
     const frames = cluster.network.frames;
@@ -225,7 +225,7 @@ describe("reads", () => {
     expect(cluster.network.frames - frames).toBeLessThanOrEqual(20);
   });
 
-  it("fail on a leader that is cut off", async () => {
+  it("fail on a partitioned leader", async () => {
     const cluster = await started();
     const old = cluster.leader();
     cluster.isolate(old);
@@ -260,7 +260,7 @@ describe("snapshots", () => {
     await cluster.clock.advance(20);
   }
 
-  it("are saved, and the log in front of them is forgotten except for the window", async () => {
+  it("are saved, and compact the log except for the trailing window", async () => {
     const cluster = await started(3, { tuning });
     await compacted(cluster);
     const { storage, node } = cluster.leader();
@@ -271,7 +271,7 @@ describe("snapshots", () => {
     expect(node.readCommitted(asIndex(last - 1)).length).toBe(2);
   });
 
-  it("bring a follower up to date that needs what is compacted", async () => {
+  it("catch up a follower that needs compacted entries", async () => {
     const cluster = await started(3, { tuning });
     const [late] = cluster.followers();
     if (late === undefined) throw new Error("no follower");
@@ -289,7 +289,7 @@ describe("snapshots", () => {
     expect(state).toBe("replicate");
   });
 
-  it("are taken up again when the follower dies in the middle", async () => {
+  it("are sent again after the follower crashes in mid-transfer", async () => {
     const cluster = await started(3, { tuning: { ...tuning, snapshotChunkBytes: 4 } });
     const [late] = cluster.followers();
     if (late === undefined) throw new Error("no follower");
@@ -311,7 +311,7 @@ describe("snapshots", () => {
     expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
   });
 
-  it("made faster than one can be sent do not starve a slow follower", async () => {
+  it("do not starve a slow follower if they are taken faster than they can be sent", async () => {
     const tuning = { trailingEntriesMax: 0, snapshotChunkBytes: 4, snapshotWindowChunks: 1 };
     const cluster = await started(3, { tuning: { ...tuning, laggardSilentMs: 500 } });
     const [late] = cluster.followers();
@@ -332,7 +332,7 @@ describe("snapshots", () => {
     expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
   });
 
-  it("take away entries that a living follower lacks when they are too many bytes", async () => {
+  it("compact entries that a live follower lacks once they exceed the byte limit", async () => {
     for (const laggardBytesMax of [0, 1_000_000]) {
       const cluster = await started(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax } });
       const [late] = cluster.followers();
@@ -347,7 +347,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("restore the state machine at the start, before the entries after them", async () => {
+  it("restore the state machine at startup, before the later entries", async () => {
     const cluster = await started(3, { tuning });
     await compacted(cluster);
     cluster.propose("after");
@@ -381,7 +381,7 @@ describe("snapshots", () => {
 });
 
 describe("a crash between a received snapshot and the reset of the log", () => {
-  it("leaves an old log behind, which is replaced at the start", async () => {
+  it("leaves a stale log, which is reset at startup", async () => {
     const cluster = await started(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax: 0 } });
     const [late] = cluster.followers();
     if (late === undefined) throw new Error("no follower");
@@ -403,8 +403,8 @@ describe("a crash between a received snapshot and the reset of the log", () => {
   });
 });
 
-describe("storage that fails", () => {
-  it("ends the node, once and for all", async () => {
+describe("failing storage", () => {
+  it("stops the node permanently", async () => {
     const cluster = await started();
     const leader = cluster.leader();
     leader.storage.broken = true;
@@ -419,7 +419,7 @@ describe("storage that fails", () => {
     expect(cluster.leader()).not.toBe(leader);
   });
 
-  it("that hangs makes the leader step down, and it does not win again", async () => {
+  it("makes the leader step down and stay down if it stalls", async () => {
     const cluster = await started(3, { tuning: { storageStallMs: 800 } });
     const old = cluster.leader();
     old.storage.hung = true;
@@ -444,7 +444,7 @@ describe("a cluster of one", () => {
 });
 
 describe("connections", () => {
-  it("are dialled again as soon as the other member calls, not at the end of a long pause", async () => {
+  it("are redialed as soon as the peer connects, without waiting for the backoff", async () => {
     const cluster = await started();
     const [late] = cluster.followers();
     if (late === undefined) throw new Error("no follower");
@@ -456,8 +456,8 @@ describe("connections", () => {
   });
 });
 
-describe("strangers", () => {
-  it("are hung up on with a trace line", async () => {
+describe("unknown peers", () => {
+  it("are disconnected and logged", async () => {
     const cluster = await started();
     for (const frame of [bytes("GET / HTTP/1.1\r\n"), new Uint8Array(0), new Uint8Array(9)]) {
       let closed = false;

@@ -1,4 +1,4 @@
-// The rules of the Raft paper's figure 2 (and the sections it sums up), one test per sentence that matters.
+// One test for each rule in figure 2 of the Raft paper and the sections it summarizes.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { bytes, entriesOfTerms, entry, logOf, memberId } from "./support/core-cluster.ts";
@@ -39,7 +39,7 @@ describe("all servers (figure 2; §5.1)", () => {
     },
   );
 
-  it("§5.1: a request with a stale term is rejected, and the sender told the current one", () => {
+  it("§5.1: a request with a stale term is rejected with the current term", () => {
     const core = new OneCore({ term: 5 });
     expect(ofKind(core.hear(vote(2, 4, [9, 4])), "vote-reply")[0]).toMatchObject({ granted: false, term: 5 });
     const out = core.hear(append(2, 4, [0, 0], entriesOfTerms(1)));
@@ -58,7 +58,7 @@ describe("all servers (figure 2; §5.1)", () => {
 });
 
 describe("followers (figure 2; §5.2)", () => {
-  it("§5.2: stand for election when the timeout passes without a word from a leader", () => {
+  it("§5.2: campaign when the timeout passes without contact from a leader", () => {
     const core = new OneCore({ term: 1 });
     core.tick(core.state.timeout - 1);
     expect(core.state.role.kind).toBe("follower");
@@ -66,7 +66,7 @@ describe("followers (figure 2; §5.2)", () => {
     expect(core.state.role.kind).toBe("precandidate");
   });
 
-  it("§5.2: do not stand while a leader is heard", () => {
+  it("§5.2: do not campaign while in contact with a leader", () => {
     const core = new OneCore({ term: 1 });
     for (let i = 0; i < 20; i++) {
       core.tick(5);
@@ -76,7 +76,7 @@ describe("followers (figure 2; §5.2)", () => {
     expect(core.state.term).toBe(1);
   });
 
-  it("§5.2: a granted vote resets the election timer, a refused one does not", () => {
+  it("§5.2: a granted vote resets the election timer, a rejected one does not", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1) });
     core.tick(5);
     core.hear(vote(2, 1, [1, 1]));
@@ -95,7 +95,7 @@ describe("candidates (figure 2; §5.2)", () => {
     return core;
   }
 
-  it("§5.2: increment the term, vote for themselves and ask all others", () => {
+  it("§5.2: increment the term, vote for themselves and request votes from all others", () => {
     const core = new OneCore({ term: 1 });
     core.timeOut();
     const out = core.hear({
@@ -113,13 +113,13 @@ describe("candidates (figure 2; §5.2)", () => {
     ]);
   });
 
-  it("§5.2: lead once a majority has voted for them", () => {
+  it("§5.2: become the leader with a majority of votes", () => {
     const core = candidate();
     core.hear({ kind: "vote-reply", ...from(2, 2), granted: true, amnesia: false });
     expect(core.state.role.kind).toBe("leader");
   });
 
-  it("§5.2: do not lead on refusals, nor on the same vote twice", () => {
+  it("§5.2: do not count rejections or duplicate votes", () => {
     const core = new OneCore({ term: 1, members: 5 });
     core.timeOut();
     for (const number of [2, 3]) {
@@ -138,7 +138,7 @@ describe("candidates (figure 2; §5.2)", () => {
     expect(core.state.role.kind).toBe("candidate");
   });
 
-  it("§5.2: follow when they hear a leader of their own term", () => {
+  it("§5.2: become followers on a message from a leader of their term", () => {
     const core = candidate();
     core.hear(append(3, 2, [0, 0]));
     expect(core.state.role).toEqual({ kind: "follower", leader: memberId(3) });
@@ -153,7 +153,7 @@ describe("candidates (figure 2; §5.2)", () => {
     expect(core.state.term).toBe(3);
   });
 
-  it("§5.2: ask again those who have not answered, since messages get lost", () => {
+  it("§5.2: resend unanswered vote requests", () => {
     const core = candidate();
     const again = core.tick(core.state.tuning.heartbeatTicks);
     expect(ofKind(again, "vote").map(({ to }) => to)).toEqual([memberId(2), memberId(3)]);
@@ -167,7 +167,7 @@ describe("RequestVote (figure 2; §5.2, §5.4)", () => {
     expect(ofKind(core.hear(vote(3, 2, [0, 0])), "vote-reply")[0]?.granted).toBe(false);
   });
 
-  it("§5.2: the vote outlives a restart", () => {
+  it("§5.2: the vote survives a restart", () => {
     const core = new OneCore({ term: 2, votedFor: 2 });
     expect(ofKind(core.hear(vote(3, 2, [9, 2])), "vote-reply")[0]?.granted).toBe(false);
     expect(ofKind(core.hear(vote(2, 2, [9, 2])), "vote-reply")[0]?.granted).toBe(true);
@@ -203,7 +203,7 @@ describe("AppendEntries (figure 2; §5.3)", () => {
     expect(logOf(core.state)).toEqual(["1:e1", "3:new"]);
   });
 
-  it("§5.3: entries that are there already are kept, with what follows them", () => {
+  it("§5.3: existing entries and those after them are retained", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1, 1) });
     const out = core.hear(append(2, 1, [0, 0], entriesOfTerms(1, 1)));
     expect(logOf(core.state)).toEqual(["1:e1", "1:e2", "1:e3"]);
@@ -222,7 +222,7 @@ describe("AppendEntries (figure 2; §5.3)", () => {
 });
 
 describe("leaders (figure 2; §5.3, §5.4)", () => {
-  it("§5.2, §8: begin their term with an entry of their own, which is also the first heartbeat", () => {
+  it("§5.2, §8: start their term with a no-op, which is also the first heartbeat", () => {
     const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1) });
     const out = core.lead();
     expect(logOf(core.state)).toEqual(["1:e1", "1:e2", "2:."]);
@@ -232,14 +232,14 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     ]);
   });
 
-  it("§5.2: send heartbeats to everybody in idle times", () => {
+  it("§5.2: send heartbeats to all followers when idle", () => {
     const core = new OneCore();
     core.lead();
     const out = core.tick(core.state.tuning.heartbeatTicks);
     expect(ofKind(out, "heartbeat").map(({ to }) => to)).toEqual([memberId(2), memberId(3)]);
   });
 
-  it("§5.3: append what clients propose and send it to all", () => {
+  it("§5.3: append proposals and replicate them", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -249,7 +249,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(ofKind(core.hear(accepted(3, 1, 1)), "append").map(({ to }) => to)).toEqual([memberId(3)]);
   });
 
-  it("§5.3: commit what a majority holds, and tell the followers", () => {
+  it("§5.3: commit entries stored on a majority, and notify the followers", () => {
     const core = new OneCore();
     core.lead();
     core.take(payload);
@@ -257,7 +257,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(ofKind(core.tick(), "heartbeat").find(({ to }) => to === memberId(2))?.commit).toBe(2);
   });
 
-  it("§5.3: step nextIndex back until the logs agree, then send what follows", () => {
+  it("§5.3: decrement nextIndex until the logs match, then send the rest", () => {
     const core = new OneCore({ term: 3, entries: entriesOfTerms(1, 2, 3) });
     core.lead();
     const out = core.hear({
@@ -271,7 +271,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(ofKind(out, "append")[0]?.entries).toHaveLength(3);
   });
 
-  it("§5.4.2: do not commit entries of earlier terms by counting them (figure 8)", () => {
+  it("§5.4.2: do not commit entries of earlier terms by counting replicas (figure 8)", () => {
     const core = new OneCore({ term: 2, entries: entriesOfTerms(1, 2), members: 5 });
     core.lead();
     core.hear(accepted(2, 3, 2));
@@ -294,7 +294,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(logOf(core.state)).toEqual(["1:.", "1:x", "1:x"]);
   });
 
-  it("§6.2 of the dissertation: step down when no majority answers for an election timeout", () => {
+  it("§6.2 of the dissertation: step down when no majority responds within an election timeout", () => {
     const core = new OneCore();
     core.lead();
     core.tick(core.state.tuning.electionMaxTicks);
@@ -303,7 +303,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(core.state.role).toEqual({ kind: "follower", leader: null });
   });
 
-  it("§6.2 of the dissertation: stay while a majority answers", () => {
+  it("§6.2 of the dissertation: stay in office while a majority responds", () => {
     const core = new OneCore();
     core.lead();
     for (let i = 0; i < 20; i++) {
@@ -315,7 +315,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
 });
 
 describe("durability (figure 2, 'updated on stable storage before responding')", () => {
-  it("a vote leaves only when it is durable", () => {
+  it("a vote is sent only once it is durable", () => {
     const core = new OneCore({ term: 1 });
     const out = core.only({ kind: "message", message: vote(2, 2, [0, 0]) });
     expect(out.messages).toEqual([]);
@@ -323,7 +323,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(ofKind(core.persist(), "vote-reply")[0]?.granted).toBe(true);
   });
 
-  it("an acknowledgement leaves only when its entries are durable, also if an earlier write is", () => {
+  it("an acknowledgment waits for its own entries, even if an earlier write is durable", () => {
     const core = new OneCore({ term: 1 });
     const [a, b] = entriesOfTerms(1, 1);
     if (a === undefined || b === undefined) throw new Error("two entries");
@@ -335,7 +335,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(ofKind(core.persist(), "append-accepted").map(({ match }) => match)).toEqual([2]);
   });
 
-  it("an append that brings nothing new is acknowledged only when what it confirms is durable", () => {
+  it("a duplicate append is acknowledged only once its entries are durable", () => {
     const core = new OneCore({ term: 1 });
     core.only({ kind: "message", message: append(2, 1, [0, 0], entriesOfTerms(1)) });
     const again = core.only({ kind: "message", message: append(2, 1, [0, 0], entriesOfTerms(1)) });
@@ -343,7 +343,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(ofKind(core.persist(), "append-accepted").at(-1)?.match).toBe(1);
   });
 
-  it("a candidate counts its own vote and asks for others only when its term is durable", () => {
+  it("a candidate counts its own vote and requests others only once its term is durable", () => {
     const alone = new OneCore({ members: 1 });
     const out = alone.only({ kind: "tick" });
     expect(out.write?.hardState).toEqual({ term: 1, votedFor: memberId(1), healing: false });
@@ -363,7 +363,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(ofKind(core.persist(), "vote")).toHaveLength(2);
   });
 
-  it("a leader's appends leave at once, but it counts itself only after its own write", () => {
+  it("a leader sends appends immediately, but counts itself only after its own write", () => {
     const core = new OneCore();
     core.lead();
     core.hear(accepted(2, 1, 1));
@@ -383,7 +383,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(out.committed.map(({ index }) => index)).toEqual([2]);
   });
 
-  it("a truncation takes durability back from what is durable", () => {
+  it("a truncation lowers the durable index", () => {
     const core = new OneCore({ term: 1 });
     core.hear(append(2, 1, [0, 0], entriesOfTerms(1, 1, 1)));
     expect(core.state.durability.durableIndex).toBe(3);
@@ -391,7 +391,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
     expect(core.state.durability.durableIndex).toBe(1);
   });
 
-  it("a truncation takes durability back from writes that are under way", () => {
+  it("a truncation lowers the last index of pending writes", () => {
     const core = new OneCore({ term: 1 });
     core.only({ kind: "message", message: append(2, 1, [0, 0], entriesOfTerms(1, 1, 1)) });
     core.only({ kind: "message", message: append(3, 2, [1, 1], [entry(2, 2, "b")]) });

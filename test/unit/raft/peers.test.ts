@@ -1,4 +1,4 @@
-// Connections between members as they come and go: who is dialled, who is answered, and what is noticed of the dead.
+// The transport between members: dialing, responding to non-members, and detecting dead peers.
 import { describe, expect, it } from "vitest";
 import { asId, asTerm, type GroupId, type MemberId } from "../../../src/kernel/ids.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
@@ -37,7 +37,7 @@ function harness() {
   const warnings: string[] = [];
   const errors: string[] = [];
 
-  /** A member that knows of these others. Its address is its name. */
+  /** Starts a member with these peers. Its address is its name. */
   async function party(
     number: number,
     others: readonly number[],
@@ -105,7 +105,7 @@ function heartbeat(from: MemberId, to: MemberId, reply: "" | "-reply" = ""): Mes
     : { kind: "heartbeat-reply", ...envelope, round: 0 };
 }
 
-it("one that is no member is answered on the connection that it opened, and never dialled", async () => {
+it("a non-member gets responses on its own connection and is never dialed", async () => {
   const { clock, network, party, chatter } = harness();
   const joining = await party(4, [], true);
   const leader = await party(1, [4], true);
@@ -116,7 +116,7 @@ it("one that is no member is answered on the connection that it opened, and neve
   expect(network.count("m4", "m1")).toBe(0);
 });
 
-describe("a caller of an older version, which hears nothing on its own connection", () => {
+describe("an older-version peer that reads no responses on its own connection", () => {
   async function call(to: number, harnessed: ReturnType<typeof harness>) {
     const { clock, network } = harnessed;
     const dialled: string[] = [];
@@ -143,7 +143,7 @@ describe("a caller of an older version, which hears nothing on its own connectio
     return dialled;
   }
 
-  it("is called back by one that waits to join and knows nobody, for as long as it is spoken to", async () => {
+  it("is dialed by a joining member without peers, until the link is idle", async () => {
     const harnessed = harness();
     const joining = await harnessed.party(4, [], true);
     expect(await call(4, harnessed)).toEqual(["old"]);
@@ -153,7 +153,7 @@ describe("a caller of an older version, which hears nothing on its own connectio
     await joining.peers.stop();
   });
 
-  it("is dialled by nobody else at an address that it names", async () => {
+  it("is not dialed at its claimed address by any other member", async () => {
     const harnessed = harness();
     const member = await harnessed.party(2, [3], true);
     expect(await call(2, harnessed)).toEqual([]);
@@ -161,7 +161,7 @@ describe("a caller of an older version, which hears nothing on its own connectio
   });
 });
 
-it("one that has left still hears what it is told, then its connection ends", async () => {
+it("a removed member still receives messages until its link is idle", async () => {
   const { clock, network, party } = harness();
   const one = await party(1, [2]);
   const two = await party(2, [1]);
@@ -173,7 +173,7 @@ it("one that has left still hears what it is told, then its connection ends", as
   expect(network.count("m1", "m2")).toBe(0);
 });
 
-it("members that are new are dialled, at a changed address too", async () => {
+it("new members and changed addresses are dialed", async () => {
   const { network, clock, party } = harness();
   const one = await party(1, [2]);
   const two = await party(2, [1]);
@@ -199,7 +199,7 @@ it("members that are new are dialled, at a changed address too", async () => {
 });
 
 describe("groups", () => {
-  it("members that know theirs and differ do not listen to each other, and each is told once", async () => {
+  it("members with different group ids reject each other, and each logs it once", async () => {
     const { clock, errors, party, chatter } = harness();
     const one = await party(1, [2]);
     const two = await party(2, [1]);
@@ -215,7 +215,7 @@ describe("groups", () => {
     ]);
   });
 
-  it("a member that does not know its group yet is listened to, until it has one that differs", async () => {
+  it("a member without a group id is accepted until it gets a different one", async () => {
     const { clock, network, party, chatter } = harness();
     const one = await party(1, [2]);
     const two = await party(2, [1]);
@@ -235,7 +235,7 @@ describe("groups", () => {
     ]);
   });
 
-  it("one that is no member here is called back, so that it hears it too", async () => {
+  it("a rejected non-member is notified of the mismatch too", async () => {
     const { clock, network, errors, party } = harness();
     const recovered = await party(1, []);
     recovered.peers.joinGroup(BLUE);
@@ -251,7 +251,7 @@ describe("groups", () => {
     expect(network.count("m1", "m2")).toBe(0);
   });
 
-  it("nobody takes another name on a connection", async () => {
+  it("a peer cannot change its name on a connection", async () => {
     const { clock, network, warnings, party } = harness();
     const one = await party(1, [2, 3]);
     const names = { clusterName: CLUSTER, to: memberId(1), address: "m2", groupId: null };
@@ -265,7 +265,7 @@ describe("groups", () => {
       onClose: () => closed.push("m2"),
     });
     await clock.advance(20);
-    expect([closed, warnings]).toEqual([["m2"], ['another name than "m2"']]);
+    expect([closed, warnings]).toEqual([["m2"], [`the peer's name is no longer "m2"`]]);
     await one.peers.stop();
   });
 });
@@ -273,7 +273,7 @@ describe("groups", () => {
 describe("formats", () => {
   const all = [memberId(1), memberId(2)];
 
-  it("members tell each other which one they read", async () => {
+  it("members announce the format that they can read", async () => {
     const { clock, party } = harness();
     const one = await party(1, [2], false, 5);
     const before = one.peers.commonFormat(all);
@@ -286,7 +286,7 @@ describe("formats", () => {
     expect(one.peers.commonFormat([])).toBe(3);
   });
 
-  it("what a member reads is known while it is away, until an older version speaks in its place", async () => {
+  it("a member's format is remembered while it is down, until an older version connects in its place", async () => {
     const { clock, network, warnings, party } = harness();
     const one = await party(1, [2], false, 4);
     const two = await party(2, [1], false, 4);
@@ -311,7 +311,7 @@ describe("formats", () => {
     expect([one.got.length, heard, closed, warnings]).toEqual([1, [], [], []]);
   });
 
-  it("a member of old hears nothing but handshakes and messages", async () => {
+  it("an older-version member receives only handshakes and messages", async () => {
     const { clock, network, party } = harness();
     const frames: Uint8Array[] = [];
     await network.host("m2").listen("m2", () => ({
@@ -328,7 +328,7 @@ describe("formats", () => {
   });
 });
 
-it("a new connection of a member closes the one before", async () => {
+it("a member's new connection closes its previous one", async () => {
   const { clock, network, party } = harness();
   const one = await party(1, [2]);
   const greeting = encodeHandshake({
@@ -351,7 +351,7 @@ it("a new connection of a member closes the one before", async () => {
   await one.peers.stop();
 });
 
-it("a member whose process is dead is told of within milliseconds, once both connections are gone", async () => {
+it("a dead process is reported within milliseconds once both connections have closed", async () => {
   const { clock, party, killed } = harness();
   const one = await party(1, [2]);
   const two = await party(2, [1]);
@@ -361,7 +361,7 @@ it("a member whose process is dead is told of within milliseconds, once both con
   expect(one.gone).toEqual(["m2"]);
 });
 
-it("a member whose machine is dark or cut off is not told of as dead", async () => {
+it("an unreachable or partitioned member is not reported as dead", async () => {
   const { clock, network, party } = harness();
   const one = await party(1, [2, 3]);
   const two = await party(2, [1]);
@@ -375,7 +375,7 @@ it("a member whose machine is dark or cut off is not told of as dead", async () 
   await three.peers.stop();
 });
 
-it("a member that speaks to us is not dead, though nobody listens at its address", async () => {
+it("a connected member is not reported as dead, even if its address refuses connections", async () => {
   const { clock, network, party } = harness();
   const one = await party(1, [2]);
   const greeting = encodeHandshake({
@@ -397,7 +397,7 @@ it("a member that speaks to us is not dead, though nobody listens at its address
   expect(one.gone).toEqual(["m2"]);
 });
 
-it("a member that lost its power is dialled anew when it is back, long before anything times out", async () => {
+it("a member that lost power is redialed as soon as it is back", async () => {
   const { network, party, chatter } = harness();
   const one = await party(1, [2], true);
   const two = await party(2, [1], true);
@@ -410,7 +410,7 @@ it("a member that lost its power is dialled anew when it is back, long before an
   expect(again.got.length).toBeGreaterThan(0);
 });
 
-it("a connection that carries nothing while the other way works is made anew when the other side dials again", async () => {
+it("a half-open connection is replaced when the peer reconnects", async () => {
   const { network, party, chatter } = harness();
   const one = await party(1, [2], true);
   const two = await party(2, [1], true);
@@ -422,7 +422,7 @@ it("a connection that carries nothing while the other way works is made anew whe
   await one.peers.stop();
 });
 
-it("two members far from each other do not go on dialling anew because the other one has", async () => {
+it("two members with high latency do not keep triggering each other's reconnects", async () => {
   const { network, party, chatter } = harness();
   network.delayMs = 150;
   const one = await party(1, [2], true);
@@ -437,7 +437,7 @@ it("two members far from each other do not go on dialling anew because the other
   expect(two.got.length).toBeGreaterThan(0);
 });
 
-it("a connection on which nothing comes back is dialled anew, unless this process was only paused", async () => {
+it("a silent connection is redialed, unless this process was only paused", async () => {
   const { clock, network, party, chatter } = harness();
   const one = await party(1, [2], true);
   const two = await party(2, [1], true);
@@ -452,7 +452,7 @@ it("a connection on which nothing comes back is dialled anew, unless this proces
   await two.peers.stop();
 });
 
-it("strangers, half handshakes and those who say nothing are bounded and hung up on", async () => {
+it("invalid, partial and missing handshakes are limited and disconnected", async () => {
   const { clock, network, warnings, party } = harness();
   const one = await party(1, [2]);
   let closed = 0;
@@ -483,8 +483,8 @@ it("strangers, half handshakes and those who say nothing are bounded and hung up
     "malformed handshake",
     'cluster "another"',
     'meant for member "m9"',
-    "our own name",
-    "not a member's handshake",
+    "the peer has this member's name",
+    "not a Raft handshake",
   ]);
   for (let i = 0; i < UNIDENTIFIED_CONNECTIONS_MAX + 3; i++) dial(null);
   await clock.advance(20);
@@ -494,7 +494,7 @@ it("strangers, half handshakes and those who say nothing are bounded and hung up
   await one.peers.stop();
 });
 
-it("no more than a few that are not among the members are known at one time", async () => {
+it("connections from non-members are limited", async () => {
   const { clock, network, warnings, party } = harness();
   const one = await party(1, []);
   for (let i = 0; i < NON_MEMBER_CONNECTIONS_MAX + 2; i++) {

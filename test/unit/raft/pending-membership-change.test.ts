@@ -1,4 +1,4 @@
-// The caller's side of a change of membership.
+// The promise of a pending membership change.
 import { expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { votersOnly } from "../../../src/raft/membership/membership.ts";
@@ -10,7 +10,7 @@ const before = votersOnly([1].map(memberId));
 const after = votersOnly([1, 2].map(memberId));
 const promote: MembershipChange = { kind: "promote", id: memberId(2) };
 
-it("a membership that the leader writes by itself is not taken for the change that waits to begin", async () => {
+it("a membership that the leader appends on its own does not resolve a change that has not started", async () => {
   const handed: MembershipChange[] = [];
   const changing = new PendingMembershipChange((change) => void handed.push(change));
   const outcome = changing.add(promote);
@@ -22,7 +22,7 @@ it("a membership that the leader writes by itself is not taken for the change th
   expect(await outcome).toEqual(after);
 });
 
-it("a change that is not accepted is over", async () => {
+it("a rejected change is no longer pending", async () => {
   const changing = new PendingMembershipChange(() => changing.answer({ ok: false, reason: "not-caught-up" }));
   await expect(changing.add(promote)).rejects.toMatchObject({ reason: "not-caught-up" });
   const again = changing.add(promote);

@@ -1,4 +1,4 @@
-// One broken member cannot use up the terms, nor make others believe in a log from the future.
+// A faulty member cannot exhaust the term space or refer to entries from a future term.
 import { expect, it } from "vitest";
 import { asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
 import { TERM_JUMP_MAX, TERM_MAX } from "../../../src/raft/limits.ts";
@@ -12,20 +12,20 @@ import { append, heartbeat, preVote, vote } from "./support/one-core.ts";
 
 const own = asTerm(10);
 
-it("terms may be far ahead of ours, and not absurdly far", () => {
+it("accepts terms far ahead of ours, up to a limit", () => {
   for (const term of [1, 10, 11, 1_000_000, 10 + TERM_JUMP_MAX]) {
     expect(faultOf(heartbeat(2, term), own)).toBeNull();
     expect(faultOf(vote(2, term, [3, 1]), own)).toBeNull();
     expect(faultOf(preVote(2, term, [3, 1]), own)).toBeNull();
   }
   for (const term of [11 + TERM_JUMP_MAX, Number.MAX_SAFE_INTEGER]) {
-    expect(faultOf(heartbeat(2, term), own)).toContain("broken");
-    expect(faultOf(preVote(2, term, [3, 1]), own)).toContain("broken");
+    expect(faultOf(heartbeat(2, term), own)).toContain("faulty");
+    expect(faultOf(preVote(2, term, [3, 1]), own)).toContain("faulty");
   }
-  expect(faultOf(heartbeat(2, TERM_MAX + 1), asTerm(TERM_MAX))).toContain("broken");
+  expect(faultOf(heartbeat(2, TERM_MAX + 1), asTerm(TERM_MAX))).toContain("faulty");
 });
 
-it("logs and snapshots are not newer than who speaks of them", () => {
+it("rejects logs and snapshots with a term newer than the sender's", () => {
   const membership = { voters: [memberId(1)], outgoing: [], learners: [], contacts: {} };
   const envelope = { from: memberId(2), to: memberId(1), term: own };
   const late = asTerm(11);
@@ -45,10 +45,10 @@ it("logs and snapshots are not newer than who speaks of them", () => {
       done: true,
     },
   ];
-  for (const message of faulty) expect(faultOf(message, own)).toContain("names term");
+  for (const message of faulty) expect(faultOf(message, own)).toContain("refers to term");
 });
 
-it("a member that names an absurd term is hung up on, and the cluster stays in its term", async () => {
+it("disconnects a member that sends an implausible term, and the cluster keeps its term", async () => {
   const cluster = new NodeCluster(3);
   await cluster.start();
   const leader = cluster.leader();
@@ -76,5 +76,5 @@ it("a member that names an absurd term is hung up on, and the cluster stays in i
   }
   await cluster.clock.advance(1000);
   expect(leader.node.status()).toMatchObject({ role: "leader", term: before });
-  expect(cluster.warnings.some(({ facts }) => String(facts?.reason).includes("broken"))).toBe(true);
+  expect(cluster.warnings.some(({ facts }) => String(facts?.reason).includes("faulty"))).toBe(true);
 });

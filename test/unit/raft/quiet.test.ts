@@ -1,4 +1,4 @@
-// Ticks that are passed over: they are those at which the core would have done nothing.
+// Skipping idle ticks is equivalent to running them.
 import { describe, expect, it } from "vitest";
 import { below, pick, seededRandom } from "../../../src/kernel/random.ts";
 import { step } from "../../../src/raft/core.ts";
@@ -12,10 +12,10 @@ import { Truth } from "./support/truth.ts";
 
 const SEEDS = 6;
 const STEPS = 1_500;
-/** Copies of states are made and compared now and then only: they are large. */
+/** States are large, so they are copied and compared only at this interval. */
 const LOOK_STEPS = 10;
 
-/** Of the same past; what it draws is its own. */
+/** Copies the state, with a separate random generator. */
 function copyOf({ random: _, ...state }: RaftState): RaftState {
   return { ...structuredClone(state), random: seededRandom("copy") };
 }
@@ -24,7 +24,7 @@ function contentOf({ random: _, ...state }: RaftState): Omit<RaftState, "random"
   return state;
 }
 
-/** @returns how many ticks were passed over */
+/** @returns the number of ticks skipped */
 function compare(core: RaftState, most: number): number {
   const count = Math.min(most, quietTicks(core));
   const ticked = copyOf(core);
@@ -55,18 +55,18 @@ function search(name: string, perils: Perils): Record<string, number> {
   return passed;
 }
 
-describe("quiet ticks", () => {
+describe("idle ticks", () => {
   it.each([
     ["usual", {}],
     ["changes", { names: 7 }],
     ["losses", { losses: true }],
-  ] as const)("send nothing and change nothing but the count of ticks: %s", (name, perils) => {
+  ] as const)("send nothing and change only the tick counters: %s", (name, perils) => {
     const passed = search(name, perils);
     expect(passed.follower).toBeGreaterThan(500);
     expect(passed.leader).toBeGreaterThan(20);
   });
 
-  it("are all until the next heartbeat and the next election of a cluster at rest", () => {
+  it("last until the next heartbeat or election timeout in an idle cluster", () => {
     const cluster = new CoreCluster(3, { tuning: { heartbeatTicks: 4 } });
     calm(cluster);
     for (const { core } of cluster.members.values()) {
@@ -80,14 +80,11 @@ describe("quiet ticks", () => {
   it.each([
     ["one of three", 3],
     ["alone", 1],
-  ])(
-    "are those of a founder, too, that waits for a group's leader because it may found none: %s",
-    (_, members) => {
-      const core = new OneCore({ forgetful: true, members });
-      core.take({ kind: "founded-elsewhere", by: memberId(2) });
-      core.timeOut();
-      expect(core.state.role.kind).toBe("follower");
-      expect(quietTicks(core.state)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks - 1);
-    },
-  );
+  ])("also apply to an initial member whose bootstrap is blocked: %s", (_, members) => {
+    const core = new OneCore({ forgetful: true, members });
+    core.take({ kind: "founded-elsewhere", by: memberId(2) });
+    core.timeOut();
+    expect(core.state.role.kind).toBe("follower");
+    expect(quietTicks(core.state)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks - 1);
+  });
 });

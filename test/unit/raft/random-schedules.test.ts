@@ -1,5 +1,5 @@
-// Random schedules of a small cluster. After every few steps the properties of the Raft paper's figure 3 are checked, and
-// after the storm the cluster must come to rest and commit.
+// Random fault schedules on a small cluster. The safety properties of the Raft paper's figure 3 are checked every few
+// steps, and the cluster must commit again once the faults stop.
 import { describe, expect, it } from "vitest";
 import { pick, seededRandom } from "../../../src/kernel/random.ts";
 import { everyMember } from "../../../src/raft/membership/membership.ts";
@@ -52,7 +52,7 @@ function run(name: string, perils: Perils): Truth {
 }
 
 describe("random schedules", () => {
-  it("keep election safety, log matching, leader completeness and state machine safety (figure 3)", () => {
+  it("preserve election safety, log matching, leader completeness and state machine safety (figure 3)", () => {
     const sum = search("schedule", {});
     // A run in which nothing happens would check nothing.
     expect(sum.restores).toBeGreaterThan(SEEDS / 10);
@@ -60,25 +60,25 @@ describe("random schedules", () => {
     expect(sum.leaders).toBeGreaterThan(SEEDS * 3);
   });
 
-  it("keep them while members come, are promoted and go", () => {
+  it("preserve safety under membership changes", () => {
     const sum = search("changes", { names: 7 });
     expect(sum.memberships).toBeGreaterThan(SEEDS * 2);
     expect(sum.committed).toBeGreaterThan(SEEDS * 20);
   });
 
-  it("keep them while disks lose what was durable", () => {
+  it("preserve safety when disks lose durable data", () => {
     const sum = search("losses", { losses: true });
     expect(sum.healed).toBeGreaterThan(SEEDS * 3);
     expect(sum.committed).toBeGreaterThan(SEEDS * 20);
   });
 
-  it("keep them while logs are damaged on any number of disks", () => {
+  it("preserve safety when any number of logs are corrupted", () => {
     const sum = search("rot", { rot: true });
     expect(sum.healed).toBeGreaterThan(SEEDS);
     expect(sum.committed).toBeGreaterThan(SEEDS * 10);
   });
 
-  it("keep them while both happens", () => {
+  it("preserve safety under both membership changes and data loss", () => {
     const sum = search("both", { names: 7, losses: true });
     expect(sum.healed).toBeGreaterThan(SEEDS * 3);
     expect(sum.memberships).toBeGreaterThan(SEEDS);
@@ -90,35 +90,32 @@ describe("random schedules", () => {
   });
 });
 
-describe("after the storm", () => {
+describe("after the faults stop", () => {
   it.each([
     ["crashes", {}],
     ["changes", { names: 6 }],
     ["losses", { losses: true }],
     ["both", { names: 6, losses: true }],
-  ] as const)(
-    "of %s a cluster whose messages arrive elects a leader and commits (liveness)",
-    (kind, perils) => {
-      for (let seed = 1; seed <= SEEDS / 2; seed++) {
-        const name = `storm of ${kind} ${seed}`;
-        const random = seededRandom(name);
-        const cluster = new CoreCluster(3, { seed: name });
-        const truth = new Truth(name, cluster.membership);
-        cluster.watch = (member, output) => truth.watch(member, output);
-        // A cluster is founded by all its members together.
-        calm(cluster);
-        cluster.autoPersist = false;
-        for (let i = 0; i < 1500; i++) act(cluster, truth, perils, random, i);
-        calm(cluster);
-        const leader = proposeAnywhere(cluster, "after");
-        if (leader === undefined) throw new Error(`${name}: no leader`);
-        rest(cluster, 40);
-        for (const id of everyMember(leader.core.membership)) {
-          const member = cluster.members.get(id);
-          expect(member?.applied.map(show), `${name}, ${id}`).toEqual(leader.applied.map(show));
-        }
-        expect(leader.applied.map(show).at(-1), name).toMatch(/:after$/);
+  ] as const)("the cluster elects a leader and commits (liveness): %s", (kind, perils) => {
+    for (let seed = 1; seed <= SEEDS / 2; seed++) {
+      const name = `storm of ${kind} ${seed}`;
+      const random = seededRandom(name);
+      const cluster = new CoreCluster(3, { seed: name });
+      const truth = new Truth(name, cluster.membership);
+      cluster.watch = (member, output) => truth.watch(member, output);
+      // Bootstrap needs all initial members.
+      calm(cluster);
+      cluster.autoPersist = false;
+      for (let i = 0; i < 1500; i++) act(cluster, truth, perils, random, i);
+      calm(cluster);
+      const leader = proposeAnywhere(cluster, "after");
+      if (leader === undefined) throw new Error(`${name}: no leader`);
+      rest(cluster, 40);
+      for (const id of everyMember(leader.core.membership)) {
+        const member = cluster.members.get(id);
+        expect(member?.applied.map(show), `${name}, ${id}`).toEqual(leader.applied.map(show));
       }
-    },
-  );
+      expect(leader.applied.map(show).at(-1), name).toMatch(/:after$/);
+    }
+  });
 });

@@ -1,4 +1,4 @@
-// A snapshot that arrives while the one before is still to be restored: what is restored is what the bytes say.
+// A second snapshot arrives before the first is restored.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
@@ -16,7 +16,7 @@ import { VirtualClock } from "./support/virtual-clock.ts";
 
 const ids = [memberId(1), memberId(2), memberId(3)];
 
-/** Member 1 with an entry of its own; the test speaks for the others. */
+/** Member 1 with one entry. The test plays the other members. */
 async function follower() {
   const clock = new VirtualClock();
   const network = new MemoryNetwork(clock);
@@ -37,7 +37,7 @@ async function follower() {
     storage,
     stateMachine: machine,
     tracer: silentTracer,
-    // The test takes its time.
+    // Long enough that no election starts during the test.
     tuning: { electionMinMs: 50_000, electionMaxMs: 60_000 },
     onFatal: (reason) => {
       fatal = reason;
@@ -70,14 +70,14 @@ function chunk(from: number, term: number, index: number, content: readonly stri
   return { kind: "snapshot-chunk", ...envelope, meta, digest: "d", offset: 0, bytes: image, done: true };
 }
 
-describe("a snapshot that is received before the one before is restored", () => {
-  it("is applied once: entries that it covers do not follow it", async () => {
+describe("a snapshot received before the previous one is restored", () => {
+  it("is restored once, and the entries it covers are not applied again", async () => {
     const { clock, storage, machine, node, fatal, two, three } = await follower();
-    // The disk takes its time for the first one; meanwhile its leader sends the next.
+    // The first snapshot is slow to write, and the leader sends the second meanwhile.
     storage.delayMs = 1000;
     two(chunk(2, 2, 3, ["a", "b", "c"]));
     two(chunk(2, 2, 5, ["a", "b", "c", "d", "e"]));
-    // The first one is there, and the second one is being written when another leader goes on with the log.
+    // The first is stored and the second is being written when another leader appends entries.
     for (let i = 0; i < 40 && node.status().commit < 3; i++) await clock.advance(100);
     const term = asTerm(3);
     const envelope = { from: memberId(3), to: memberId(1), term };

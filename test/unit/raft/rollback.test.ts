@@ -1,9 +1,9 @@
-// A member's disk is rolled back to uncommitted entries of an older term, on the core alone.
+// The core's handling of a disk that was rolled back to uncommitted entries of an older term.
 import { expect, test } from "vitest";
 import { CoreCluster, logOf, memberId, show } from "./support/core-cluster.ts";
 import { rest } from "./support/schedule.ts";
 
-/** m2 leads, and counts on m1 for entries that m1's restored log holds with other content. */
+/** m2 is the leader, and its match index for m1 covers entries that differ in m1's restored log. */
 function restoredFollower(prepare: (cluster: CoreCluster) => void = () => undefined): CoreCluster {
   const cluster = new CoreCluster(3, { founded: true });
   cluster.elect(1);
@@ -40,7 +40,7 @@ test("a heartbeat commits none of the unverified entries, and the log is repaire
   expect(logOf(cluster.core(1))).toEqual(logOf(cluster.core(2)));
 });
 
-test("after a reconnect the leader's heartbeats commit nothing, and the follower is told of its loss", () => {
+test("after a reconnect the leader's heartbeats commit nothing, and the follower is notified of its loss", () => {
   const cluster = restoredFollower();
   cluster.input(2, { kind: "connected", member: memberId(1) });
   cluster.tick(2, 2);
@@ -48,7 +48,7 @@ test("after a reconnect the leader's heartbeats commit nothing, and the follower
   expect(heartbeats).toMatchObject([{ commit: 0 }]);
   expectRepaired(cluster);
   const events = cluster.member(1).outputs.flatMap(({ trace }) => trace.map(({ event }) => event));
-  expect(events).toEqual(["raft.log-lost", "raft.healed"]);
+  expect(events).toEqual(["raft.log-lost", "raft.log-repaired"]);
 });
 
 test("a leader that has compacted its log repairs the follower with a snapshot", () => {

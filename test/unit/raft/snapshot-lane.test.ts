@@ -1,4 +1,4 @@
-// Snapshots that cross each other: a piece of one is never taken for a piece of another, and the newest wins.
+// Concurrent snapshots: their chunks never mix, and the newest wins.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -36,7 +36,7 @@ function metaAt(index: number): SnapshotMeta {
 
 const nothing = (): void => undefined;
 
-/** Pieces that come when they are told to. */
+/** A chunk source that the test controls. */
 function slow() {
   const waiting: ((result: IteratorResult<Uint8Array>) => void)[] = [];
   let ended = false;
@@ -55,8 +55,8 @@ function slow() {
   };
 }
 
-describe("the snapshot lane", () => {
-  it("gives up a received snapshot when an own one has overtaken it", async () => {
+describe("the snapshot queue", () => {
+  it("aborts a received snapshot that a local one has superseded", async () => {
     const { clock, storage, fed, lane } = harness();
     lane.receive({ kind: "begin", meta: metaAt(5) });
     void lane.save(metaAt(8), bytes("own"), nothing);
@@ -67,7 +67,7 @@ describe("the snapshot lane", () => {
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-saved", "receive-failed"]);
   });
 
-  it("skips an own snapshot when a newer one was received", async () => {
+  it("skips a local snapshot if a newer one was received", async () => {
     const { clock, storage, fed, lane } = harness();
     lane.receive({ kind: "begin", meta: metaAt(9) });
     lane.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
@@ -77,7 +77,7 @@ describe("the snapshot lane", () => {
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-received"]);
   });
 
-  it("publishes no snapshot while the log is still being replaced by the one before", async () => {
+  it("publishes no snapshot while the log is being reset to the previous one", async () => {
     let open = nothing;
     const gate = new Promise<void>((resolve) => {
       open = resolve;
@@ -93,7 +93,7 @@ describe("the snapshot lane", () => {
     expect(storage.snapshot()?.index).toBe(10);
   });
 
-  it("serves pieces of the newest snapshot only", async () => {
+  it("serves chunks of the newest snapshot only", async () => {
     const { clock, lane } = harness();
     const sent: Message[] = [];
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
@@ -123,7 +123,7 @@ describe("the snapshot lane", () => {
     expect([fed, failures.length]).toEqual([[], 1]);
   });
 
-  it("serves, receives and restores while our own snapshot is still being made", async () => {
+  it("serves, receives and restores while a local snapshot is being written", async () => {
     const { clock, storage, fed, lane } = harness();
     const sent: Message[] = [];
     void lane.save(metaAt(5), bytes("five"), nothing);
@@ -148,7 +148,7 @@ describe("the snapshot lane", () => {
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-saved", "snapshot-saved"]);
   });
 
-  it("gives up our own snapshot as soon as a newer one was received, and goes on with the next", async () => {
+  it("aborts a local snapshot as soon as a newer one is received, and saves the next", async () => {
     const { clock, storage, fed, failures, lane } = harness();
     const pieces = slow();
     let saved = 0;
@@ -167,7 +167,7 @@ describe("the snapshot lane", () => {
     ]);
   });
 
-  it("stops without waiting for a state machine that gives no more pieces", async () => {
+  it("stops without waiting for a stalled state machine", async () => {
     const { clock, storage, fed, lane } = harness();
     const pieces = slow();
     void lane.save(metaAt(8), pieces.data, nothing);
@@ -181,7 +181,7 @@ describe("the snapshot lane", () => {
     expect([stopped, pieces.isEnded(), storage.snapshot(), fed]).toEqual([true, true, undefined, []]);
   });
 
-  it("publishes nothing while a task of the lane reads the snapshot before", async () => {
+  it("publishes nothing while a queued task reads the previous snapshot", async () => {
     const { clock, storage, lane } = harness();
     void lane.save(metaAt(5), bytes("five"), nothing);
     await clock.advance(10);
@@ -200,7 +200,7 @@ describe("the snapshot lane", () => {
     expect(storage.snapshot()?.index).toBe(8);
   });
 
-  it("reads a piece once that is asked for again while it waits", async () => {
+  it("coalesces duplicate requests for a chunk", async () => {
     const { clock, storage, lane } = harness();
     void lane.save(metaAt(5), bytes("five"), nothing);
     await clock.advance(10);
@@ -217,7 +217,7 @@ describe("the snapshot lane", () => {
 });
 
 describe("a snapshot that is being saved", () => {
-  it("keeps no piece that storage has taken, however many there are", async () => {
+  it("does not retain chunks that storage has consumed", async () => {
     setFlagsFromString("--expose-gc");
     const collect = runInNewContext("gc") as () => void;
     const given: WeakRef<Uint8Array>[] = [];

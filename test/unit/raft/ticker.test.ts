@@ -1,4 +1,4 @@
-// Ticks of virtual time: how many the core is given, and how often its process is woken for them.
+// How many ticks the core gets, and how often the process wakes for them.
 import { describe, expect, it } from "vitest";
 import { asMillis, type Millis } from "../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../src/kernel/ports.ts";
@@ -8,7 +8,7 @@ import { VirtualClock } from "./support/virtual-clock.ts";
 
 const TICK_MS = 10;
 
-/** A core to which every `period`-th tick matters. */
+/** A core for which all but every `period`-th tick are idle. */
 function rig(period: number) {
   const clock = new VirtualClock();
   const seen = { ticks: 0, looks: 0, skipped: 0, wakes: 0, elapsed: 0 };
@@ -41,7 +41,7 @@ function rig(period: number) {
   return { clock, ticker, seen };
 }
 
-/** Its one timer fires in the very moment for which it was set. */
+/** Its single timer fires at exactly the scheduled time. */
 class SteppedClock implements Clock {
   #now: number;
   #delayMs = 0;
@@ -67,21 +67,21 @@ class SteppedClock implements Clock {
 }
 
 describe("a ticker", () => {
-  it("counts every tick and wakes for those that matter", async () => {
+  it("counts every tick but wakes only for non-idle ones", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     await clock.advance(1_000 * TICK_MS);
     expect(seen).toMatchObject({ ticks: 1_000, looks: 50, wakes: 50, skipped: 0 });
   });
 
-  it("wakes at each tick of a core to which each matters", async () => {
+  it("wakes on every tick if none is idle", async () => {
     const { clock, ticker, seen } = rig(1);
     ticker.start();
     await clock.advance(100 * TICK_MS);
     expect(seen).toMatchObject({ ticks: 100, looks: 100, wakes: 100 });
   });
 
-  it("knows before an input how much time has passed, and sleeps on when the tick that mattered has moved away", async () => {
+  it("delivers idle ticks before an input, and keeps sleeping if the deadline moves", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     for (let i = 0; i < 100; i++) {
@@ -95,7 +95,7 @@ describe("a ticker", () => {
     expect(seen.wakes).toBeLessThanOrEqual(100);
   });
 
-  it("leaves the tick that matters to its own time, whatever comes before", async () => {
+  it("never delivers a non-idle tick early", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     clock.pause(22 * TICK_MS);
@@ -105,7 +105,7 @@ describe("a ticker", () => {
     expect(seen).toMatchObject({ ticks: 22, looks: 1, skipped: 0 });
   });
 
-  it("wakes earlier when a tick begins to matter that did not", async () => {
+  it("wakes earlier when the deadline moves forward", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     await clock.advance(3 * TICK_MS);
@@ -116,7 +116,7 @@ describe("a ticker", () => {
     expect(seen).toMatchObject({ ticks: 4, looks: 1 });
   });
 
-  it("catches up with a few ticks only after a pause of the process, and says so", async () => {
+  it("replays only a few ticks after a process pause, and reports the pause", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     clock.pause(1_000 * TICK_MS);
@@ -129,7 +129,7 @@ describe("a ticker", () => {
     expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX + 20, looks: 1, skipped: 1 });
   });
 
-  it("counts the tick for which it is woken in its very moment, whatever fractions the clock shows", () => {
+  it("delivers the tick it woke for despite floating-point rounding", () => {
     for (let start = 20; start < 200; start += 0.7301) {
       const clock = new SteppedClock(start);
       const seen = { ticks: 0, wakes: 0 };
@@ -148,7 +148,7 @@ describe("a ticker", () => {
     }
   });
 
-  it("is silent before its start and after its end", async () => {
+  it("does nothing before start and after stop", async () => {
     const { clock, ticker, seen } = rig(1);
     ticker.countQuiet();
     ticker.count();

@@ -1,4 +1,4 @@
-// Numbers in frames: whole numbers are float64 in network order, as they have been from the first version on.
+// Integers in frames are big-endian float64, in every protocol version.
 
 import { describe, expect, it } from "vitest";
 import { FrameReader, FrameWriter } from "../../../src/raft/peers/wire-buffer.ts";
@@ -14,7 +14,7 @@ function isWhole(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-describe("a whole number in a frame", () => {
+describe("an integer in a frame", () => {
   it("is a float64 in network order", () => {
     fc.assert(
       fc.property(whole, (value) => {
@@ -27,7 +27,7 @@ describe("a whole number in a frame", () => {
     );
   });
 
-  it("is refused unless it is one, not negative and exact", () => {
+  it("is rejected unless it is a non-negative safe integer", () => {
     const any = fc.oneof(fc.double(), fc.maxSafeInteger(), whole, fc.constantFrom(2 ** 53, 2 ** 60, 0.5, -1));
     fc.assert(
       fc.property(any, (value) => {
@@ -42,7 +42,7 @@ describe("a whole number in a frame", () => {
     );
   });
 
-  it("is refused in a frame that ends within it", () => {
+  it("is rejected if the frame is truncated", () => {
     const reader = new FrameReader(new Uint8Array(7));
     expect(reader.whole()).toBe(0);
     expect(reader.ok).toBe(false);

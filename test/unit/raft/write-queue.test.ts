@@ -53,7 +53,7 @@ const meta = {
 };
 
 describe("the write queue", () => {
-  it("says when the log is not being replaced any more", async () => {
+  it("signals when a log reset has finished", async () => {
     const { calls, names, queue } = harness();
     let isReplaced = false;
     queue.issue(write(1, 1));
@@ -70,7 +70,7 @@ describe("the write queue", () => {
     expect(isReplaced).toBe(true);
   });
 
-  it("hands writes over without waiting, and reports them in order whatever the order of the answers", async () => {
+  it("issues writes without waiting, and reports completions in order", async () => {
     const { calls, names, persisted, queue } = harness();
     queue.issue(write(1, 1));
     queue.issue(write(2, 2));
@@ -106,7 +106,7 @@ describe("the write queue", () => {
     expect(persisted).toEqual([1, 2, 3]);
   });
 
-  it("reports a failure once, and nothing as durable after it", async () => {
+  it("reports a failure once, and no durable write after it", async () => {
     const { calls, persisted, failures, queue } = harness();
     queue.issue(write(1, 1));
     queue.issue(write(2, 2));

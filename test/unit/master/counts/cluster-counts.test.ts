@@ -1,4 +1,4 @@
-// Whatever happens in a cluster, the counts say the same as a walk through all of its state.
+// The incremental counts always equal a full scan of the state.
 
 import { expect, it } from "vitest";
 import { scalarOf } from "../../../../src/allocator/index.ts";
@@ -12,7 +12,7 @@ import { isTerminal } from "../../../../src/state/statuses.ts";
 import { fc } from "../../../support/seeded.ts";
 import { clusterAfter, steps } from "../../state/random-commands.ts";
 
-it("counts after each entry what a walk through the state finds, and after a change of the state too", () => {
+it("matches a full scan after each entry and after the state is replaced", () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(steps, (all) => {
@@ -46,7 +46,7 @@ it("counts after each entry what a walk through the state finds, and after a cha
   }
 });
 
-it("counts what has happened once, and nothing that is older than the process", () => {
+it("counts each event once, and none from before the process started", () => {
   const log = fc.sample(steps, { numRuns: 10, seed: 7 }).map((all) => clusterAfter(all).log);
   const counted = log.map((entries) => {
     const [whole, half, ended] = [
@@ -73,7 +73,7 @@ it("counts what has happened once, and nothing that is older than the process", 
     expect(
       total(half.tasks.ended) + half.tasks.launched + half.offers.sums.made + half.agents.registered,
     ).toBe(0);
-    // The second reading of the same entries has found as many and counted none.
+    // Replaying the same entries did not count them again.
     expect(total(whole.tasks.ended)).toBe(ends / 2);
     return ends;
   });
@@ -152,7 +152,7 @@ function statesOf(tasks: readonly Task[]): string {
   return present(counts);
 }
 
-/** Those that are not 0, in the order of their names. */
+/** Formats the nonzero counts, sorted by name. */
 function present(counts: Readonly<Record<string, number>>): string {
   return JSON.stringify(
     Object.fromEntries(

@@ -1,4 +1,4 @@
-// What each master says of its own parts: the log's from the other thread, cycles from its own.
+// A master's internal metrics, from both threads.
 import { expect, test } from "vitest";
 import type { Measured } from "../../../../src/kernel/durations.ts";
 import { Durations } from "../../../../src/kernel/durations.ts";
@@ -8,7 +8,7 @@ import { subscribe } from "../pipeline-rig.ts";
 
 const countOf = ({ buckets }: Measured) => buckets.reduce((sum, count) => sum + count, 0);
 
-test("leader and followers measure their logs; cycles and followers are known to the leader", async () => {
+test("all masters report log metrics, and the leader also reports cycles and followers", async () => {
   const cluster = new MasterCluster(3);
   await cluster.start();
   await cluster.submit(subscribe("one"));
@@ -30,7 +30,7 @@ test("leader and followers measure their logs; cycles and followers are known to
   );
 });
 
-test("a cycle's slices are one length of time, and it is waited for from the first that asked", () => {
+test("sums a cycle's slices, and measures its wait from the first request", () => {
   const times = new CycleTimes();
   times.asked(100);
   times.asked(110);
@@ -45,7 +45,7 @@ test("a cycle's slices are one length of time, and it is waited for from the fir
   ]);
 });
 
-test("lengths of time fall into the bucket that holds them, the longest into the last", () => {
+test("puts each duration in its bucket, and the longest in the overflow bucket", () => {
   const durations = new Durations();
   for (const ms of [0.5, 0.6, 10_000, 10_001]) durations.add(ms);
   const { buckets, sumMs, lastMs } = durations.measured();

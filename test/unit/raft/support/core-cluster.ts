@@ -1,5 +1,5 @@
-// A few cores side by side. Nothing moves by itself: the test ticks, delivers, persists, drops and crashes. The disk of
-// each member is modelled apart from its core, so that a crash loses what was not durable.
+// Several cores that the test drives by hand: it ticks, delivers, persists, drops and crashes. Each member's disk is
+// modeled separately, so a crash loses the writes that are not durable.
 import {
   asId,
   asIndex,
@@ -44,7 +44,7 @@ export interface DiskImage {
   entries: Entry[];
   /** The greatest commit index that was written. */
   commit: LogIndex;
-  /** Of a damaged log, until it is healed. */
+  /** The last entry before the log was corrupted, until it is repaired. */
   lostEnd: LostEnd | undefined;
 }
 
@@ -54,17 +54,17 @@ export interface Member {
   disk: DiskImage;
   /** Writes issued and not yet durable. */
   writes: Write[];
-  /** Everything applied since the start of this incarnation, by index. */
+  /** The entries applied since this process started, by index. */
   applied: Entry[];
   appliedTo: number;
-  /** The last output, for a look at roles and reads. */
+  /** The core's outputs, for inspecting roles and reads. */
   outputs: Output[];
-  /** The bytes received so far of a snapshot. */
+  /** The snapshot bytes received so far. */
   incoming: number[];
   up: boolean;
 }
 
-/** Of the group that the members belong to where no test founds it. */
+/** The group id for tests that skip bootstrap. */
 export const GROUP = asId<GroupId>("0".repeat(32));
 
 export class CoreCluster {
@@ -75,12 +75,12 @@ export class CoreCluster {
   readonly random: Random;
   /** Persist every write at once, as most tests want. */
   autoPersist = true;
-  /** What this one exchanges with the others is lost. */
+  /** All messages to and from this member are dropped. */
   isolated: MemberId | null = null;
   /** Called with every output before its messages go out. */
   watch: (member: Member, output: Output) => void = () => undefined;
 
-  /** @param options.founded the members belong to GROUP already, as if it said so in a log that they have forgotten */
+  /** @param options.founded start with GROUP as the group id, as if it came from a compacted log */
   constructor(
     size: number,
     options: { seed?: number | string; tuning?: Partial<CoreTuning>; founded?: boolean } = {},
@@ -92,20 +92,20 @@ export class CoreCluster {
     for (const id of ids) this.members.set(id, this.boot(id, emptyDisk()));
   }
 
-  /** Starts a member that belongs to nothing yet. */
+  /** Starts a member with no membership. */
   join(number: number): void {
     const id = memberId(number);
     if (this.members.has(id)) throw new Error(`member ${number} is there already`);
     this.members.set(id, this.boot(id, emptyDisk()));
   }
 
-  /** The member is killed, its disk is emptied, and it starts again under its old name. */
+  /** Restarts the member with an empty disk under the same name. */
   wipe(number: number): void {
     const { id } = this.member(number);
     this.members.set(id, this.boot(id, emptyDisk()));
   }
 
-  /** The member is killed, and starts with a log that was cut at this index because what followed was damaged. */
+  /** Restarts the member with its log truncated at this index, as after corruption. */
   damage(number: number, from: number, knowsEnd = false): void {
     const { id, disk } = this.member(number);
     const isKnown = knowsEnd && (!disk.hardState.healing || disk.lostEnd !== undefined);
@@ -115,7 +115,7 @@ export class CoreCluster {
     this.members.set(id, this.boot(id, disk));
   }
 
-  /** The member is killed, and the end of its log is gone without a trace. */
+  /** Restarts the member with the tail of its log silently lost. */
   loseEnd(number: number, from: number): void {
     const { id, disk } = this.member(number);
     disk.entries = disk.entries.filter(({ index }) => index < from);
@@ -165,7 +165,10 @@ export class CoreCluster {
     if (last > 0) this.input(number, { kind: "persisted", write: last });
   }
 
-  /** Delivers the first message that the filter picks. @returns false if there is none */
+  /**
+   * Delivers the first matching message.
+   * @returns false if there is none
+   */
   deliverOne(filter: (message: Message) => boolean = () => true): boolean {
     const at = this.network.findIndex(filter);
     const message = this.network[at];
@@ -181,7 +184,7 @@ export class CoreCluster {
     if (member?.up) this.take(member, step(member.core, { kind: "message", message }));
   }
 
-  /** Delivers until nothing is under way. */
+  /** Delivers messages until none is in flight. */
   settle(filter: (message: Message) => boolean = () => true): void {
     for (let i = 0; i < 10_000; i++) {
       if (!this.deliverOne(filter)) return;
@@ -199,7 +202,7 @@ export class CoreCluster {
     for (let i = 0; i < count; i++) this.input(number, { kind: "tick" });
   }
 
-  /** One member becomes leader, in peace. */
+  /** Elects this member without competition. */
   elect(number: number): void {
     for (const member of this.members.values()) {
       if (member.up && member.core.role.kind !== "leader")
@@ -214,7 +217,7 @@ export class CoreCluster {
     return this.input(number, { kind: "propose", payloads: texts.map(bytes) });
   }
 
-  /** Ends the member; writes that were not durable are lost. */
+  /** Kills the member. Writes that are not durable are lost. */
   crash(number: number, writesThatSurvive = 0): void {
     const member = this.member(number);
     for (const write of member.writes.slice(0, writesThatSurvive)) applyWrite(member.disk, write);
@@ -227,7 +230,7 @@ export class CoreCluster {
     this.members.set(id, this.boot(id, disk));
   }
 
-  /** The member's state machine saves what it has applied, and the log in front of it is forgotten. */
+  /** Snapshots the applied entries and compacts the log. */
   snapshot(number: number, upTo?: number, keepFrom?: number): void {
     const member = this.member(number);
     const index = asIndex(upTo ?? member.appliedTo);
@@ -252,7 +255,7 @@ export class CoreCluster {
       random,
       recovered: { ...disk, entries: [...disk.entries] },
     });
-    // As the driver does: what does not go on after the snapshot is of no use.
+    // Like the driver, discard entries that do not continue the snapshot.
     if (disk.snapshot !== undefined && !continuesSnapshot(disk.snapshot, disk.entries)) disk.entries = [];
     const applied = disk.snapshot === undefined ? [] : decodeApplied(disk.snapshotBytes);
     const appliedTo = disk.snapshot?.index ?? 0;
@@ -348,7 +351,7 @@ function showOwn(entry: Entry): string {
   return membership === null ? "." : showMembership(membership);
 }
 
-/** Voters in braces; behind `<` the voters on their way out, behind `+` the learners, behind `#` how a group's id begins. */
+/** Formats voters in braces, then `<` outgoing voters, `+` learners and `#` the prefix of the group id. */
 export function showMembership({ voters, outgoing, learners, groupId }: Membership): string {
   const id = groupId === undefined || groupId === GROUP ? "" : `#${groupId.slice(0, 4)}`;
   const from = outgoing.length > 0 ? `<${outgoing.join(",")}` : "";
@@ -387,7 +390,7 @@ export function applyWrite(disk: DiskImage, write: Write): void {
   disk.entries.push(...write.entries);
 }
 
-/** The newest position that the disk has held. */
+/** The newest position that the disk has ever held. */
 function furtherEnd({ entries, snapshot, lostEnd }: DiskImage): LostEnd | undefined {
   const end = entries.at(-1) ?? snapshot ?? { index: asIndex(0), term: asTerm(0) };
   const isOlder =

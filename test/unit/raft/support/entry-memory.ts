@@ -1,5 +1,5 @@
-// Run by itself with --expose-gc: prints what one kept entry costs this process, as a follower has it that got each entry
-// in a frame of its own. Bytes of resident memory, and of what V8 itself counts.
+// Run as a script with --expose-gc. Prints the resident and V8-reported bytes per retained entry, for a follower that
+// received each entry in its own frame.
 import { asId, asIndex, asTerm, type MemberId } from "../../../../src/kernel/ids.ts";
 import { decodeMessage, encodeMessage } from "../../../../src/raft/peers/codec.ts";
 import { appendEntries, type EntryLog } from "../../../../src/raft/replication/entry-log.ts";

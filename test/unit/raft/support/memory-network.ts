@@ -1,4 +1,4 @@
-// Connections in memory with a fixed delay. Links can be cut; hosts can vanish.
+// An in-memory network with a fixed delay, partitions and host failures.
 import type {
   Clock,
   Connection,
@@ -16,12 +16,12 @@ interface End {
 interface Pair {
   readonly from: string;
   readonly to: string;
-  /** A side lost its power: nothing arrives, and nobody is told. */
+  /** One side lost power: frames are dropped and neither side is notified. */
   frozen: boolean;
   breakUp(reason: string, isRefused?: boolean): void;
 }
 
-/** A dial that nobody answers fails after so long. */
+/** The connect timeout. */
 const DIAL_TIMEOUT_MS = 2000;
 
 export class MemoryNetwork {
@@ -38,7 +38,7 @@ export class MemoryNetwork {
     this.clock = clock;
   }
 
-  /** The network as a process on the host with this address sees it: once that has ended, nothing of it is called. */
+  /** The network as seen from one process. Its callbacks stop when the process dies. */
   host(own: string, isAlive: () => boolean = () => true): Network {
     return {
       dial: (address, handler) => {
@@ -53,7 +53,7 @@ export class MemoryNetwork {
     };
   }
 
-  /** No connection between the two any more, in either direction. */
+  /** Partitions the two hosts in both directions. */
   cut(one: string, other: string): void {
     this.cuts.add(key(one, other));
     for (const pair of [...this.pairs]) {
@@ -65,7 +65,7 @@ export class MemoryNetwork {
     this.cuts.clear();
   }
 
-  /** The process behind the address is gone: its peers see their connections break. */
+  /** Kills the process at the address. Its peers see their connections close. */
   vanish(address: string): void {
     this.listeners.delete(address);
     for (const pair of [...this.pairs]) {
@@ -73,14 +73,14 @@ export class MemoryNetwork {
     }
   }
 
-  /** The machine lost its power; its peers notice nothing. It is back when it listens again. */
+  /** Cuts the host's power without notifying its peers. It is back when it listens again. */
   goDark(address: string): void {
     this.listeners.delete(address);
     this.darkHosts.add(address);
     for (const pair of this.pairs) if (pair.from === address || pair.to === address) pair.frozen = true;
   }
 
-  /** What was dialled from the one to the other so far carries nothing any more, and nobody is told. */
+  /** Silently drops all frames on the existing connections from one host to the other. */
   stall(from: string, to: string): void {
     for (const pair of this.pairs) if (pair.from === from && pair.to === to) pair.frozen = true;
   }

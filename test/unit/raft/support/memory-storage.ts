@@ -1,4 +1,4 @@
-// A disk in memory that takes its time, may refuse, and after a crash holds what was durable by then.
+// An in-memory disk with latency and failures. A crash preserves only durable writes.
 import { asTerm, type GroupId, type LogIndex } from "../../../../src/kernel/ids.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import { crc32c } from "../../../../src/log/index.ts";
@@ -18,13 +18,13 @@ export class MemoryStorage implements RaftStorage {
   private saved: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array } | undefined;
   private kept: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array }[] = [];
   private readonly clock: Clock;
-  /** The incarnation of the process; what an earlier one has under way is lost. */
+  /** Counts process starts. Pending writes of an earlier process are lost. */
   private incarnation = 0;
   groupId: GroupId | undefined;
   delayMs = 1;
   /** Rejects from now on. */
   broken = false;
-  /** Never answers from now on. */
+  /** Never responds from now on. */
   hung = false;
   appends = 0;
   firstKept = 1;

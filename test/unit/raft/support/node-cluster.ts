@@ -1,4 +1,4 @@
-// Whole nodes over an in-memory network, in-memory disks and a virtual clock. The state machine is a list of texts.
+// Complete nodes on an in-memory network and disks, with a virtual clock. The state machine is a list of strings.
 import { asIndex, asTerm, type LogIndex, type MemberId } from "../../../../src/kernel/ids.ts";
 import { silentTracer, type Tracer } from "../../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
@@ -65,7 +65,7 @@ export class NodeCluster {
   readonly network: MemoryNetwork = new MemoryNetwork(this.clock);
   readonly hosts: Host[] = [];
   readonly warnings: { event: string; facts: Readonly<Record<string, unknown>> | undefined }[] = [];
-  /** What members that are started from now on read. */
+  /** The format of members started from now on. */
   format: number | undefined = undefined;
   readonly errors: { event: string; facts: Readonly<Record<string, unknown>> | undefined }[] = [];
   private readonly ids: readonly MemberId[];
@@ -128,7 +128,7 @@ export class NodeCluster {
     return host;
   }
 
-  /** The machine loses its power: peers notice nothing. */
+  /** Cuts the host's power without notifying its peers. */
   losePower(host: Host): void {
     host.up = false;
     host.storage.crash();
@@ -136,7 +136,7 @@ export class NodeCluster {
     host.die();
   }
 
-  /** Like SIGKILL: nothing is said to anybody. */
+  /** Like SIGKILL, without a graceful shutdown. */
   kill(host: Host): void {
     host.up = false;
     host.storage.crash();
@@ -150,7 +150,7 @@ export class NodeCluster {
     this.launch(host);
   }
 
-  /** Its process ends and its disk is emptied; it starts again under its old name, with its old flags. */
+  /** Restarts the member with an empty disk, under the same name and options. */
   wipe(host: Host): void {
     if (host.up) this.kill(host);
     Object.assign(host, this.boot(host.id, new MemoryStorage(this.clock), blank()));

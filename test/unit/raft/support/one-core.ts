@@ -1,4 +1,4 @@
-// One core with a given past, and the messages that others would send to it.
+// A single core with a given initial state, and builders for the messages that its peers would send.
 import { asIndex, asTerm, type GroupId, type MemberId } from "../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { step } from "../../../../src/raft/core.ts";
@@ -20,9 +20,9 @@ export interface Past {
   readonly snapshot?: SnapshotMeta;
   readonly tuning?: Partial<CoreTuning>;
   readonly seed?: number;
-  /** It starts like any member does with such a disk: in doubt whether it has lost something. */
+  /** Start in log repair if the disk is empty, as a real member does. */
   readonly forgetful?: boolean;
-  /** Noted beside its log. */
+  /** The id in the group file. */
   readonly groupId?: GroupId;
 }
 
@@ -49,12 +49,15 @@ export class OneCore {
       tuning: { ...TEST_TUNING, ...past.tuning },
       random: seededRandom(past.seed ?? 1),
     });
-    // Its past is what the test says: an empty log is no sign of a lost one.
+    // By default an empty log does not count as data loss.
     if (past.forgetful !== true) this.state.healing = null;
     if (past.commit !== undefined) this.state.commit = asIndex(past.commit);
   }
 
-  /** Feeds inputs; every write is durable at once. @returns what came out, gathered */
+  /**
+   * Feeds inputs and makes every write durable immediately.
+   * @returns the merged outputs
+   */
   take(...inputs: readonly Input[]): Output {
     this.outputs = [];
     for (const input of inputs) {
@@ -64,14 +67,14 @@ export class OneCore {
     return gather(this.outputs);
   }
 
-  /** Feeds one input; nothing becomes durable. */
+  /** Feeds one input without making its write durable. */
   only(input: Input): Output {
     const output = step(this.state, input);
     this.outputs.push(output);
     return output;
   }
 
-  /** The write issued last is durable, and all before it. */
+  /** Makes all issued writes durable. */
   persist(): Output {
     return this.only({ kind: "persisted", write: this.state.durability.lastWrite });
   }
@@ -84,12 +87,12 @@ export class OneCore {
     return this.take(...Array.from({ length: count }, (): Input => ({ kind: "tick" })));
   }
 
-  /** Ticks until the election timer of a member that hears nobody has run out. */
+  /** Ticks until the election timeout expires. */
   timeOut(): Output {
     return this.tick(this.state.timeout - this.state.elapsed);
   }
 
-  /** Wins an election with the votes of members 2 and up; its no-op is durable here and nowhere else. */
+  /** Wins an election with the votes of members 2 and up. The no-op is durable only locally. */
   lead(): Output {
     this.timeOut();
     const voters = this.state.membership.voters.filter((id) => id !== this.state.self);
@@ -123,7 +126,7 @@ export class OneCore {
   }
 }
 
-/** From one of the others to member 1. */
+/** The envelope of a message from a peer to member 1. */
 export function from(
   number: number,
   term: number,

@@ -1,5 +1,5 @@
-// What may happen to a small cluster, drawn step by step: messages are lost, reordered and doubled, members crash and
-// lose what was not durable, snapshots are taken; if wished, the membership changes and disks lose what was durable.
+// Random steps for a small cluster: lost, reordered and duplicated messages, crashes and snapshots. Optionally also
+// membership changes and loss of durable data.
 import { below, chance, pick, type seededRandom } from "../../../../src/kernel/random.ts";
 import type { MembershipChange } from "../../../../src/raft/types.ts";
 import { applyWrite, bytes, type CoreCluster, type Member, memberId, numberOf } from "./core-cluster.ts";
@@ -8,15 +8,15 @@ import type { Truth } from "./truth.ts";
 type Draw = ReturnType<typeof seededRandom>;
 
 export interface Perils {
-  /** Members come, are promoted and go, up to this number of names ever used. */
+  /** Enables membership changes, using at most this many member names. */
   readonly names?: number;
-  /** Disks are wiped or damaged, never more at a time than a cluster of this size must survive. */
+  /** Wipes or corrupts disks, never more at once than the cluster must tolerate. */
   readonly losses?: boolean;
-  /** Logs are damaged on any number of disks; each member knows where its own ended. */
+  /** Corrupts any number of logs. Each member knows its last entry. */
   readonly rot?: boolean;
-  /** All members tick together, as clocks of one speed do. */
+  /** All members tick together. */
   readonly oneClock?: boolean;
-  /** One member after the other is cut off for a while, and asked for reads meanwhile. */
+  /** Partitions one member at a time, and sends it reads. */
   readonly partitions?: boolean;
 }
 
@@ -44,7 +44,7 @@ export function act(cluster: CoreCluster, truth: Truth, perils: Perils, random: 
   else if (roll < 974) report(cluster, member, random);
 }
 
-/** Everybody is up, disks answer, and messages arrive for long enough to come to rest. */
+/** Restarts all members and runs without faults until the cluster is stable. */
 export function calm(cluster: CoreCluster): void {
   cluster.isolated = null;
   for (const member of cluster.members.values()) if (!member.up) cluster.restart(numberOf(member.id));
@@ -68,7 +68,7 @@ function time(cluster: CoreCluster, number: number, perils: Perils, random: Draw
   for (const { id, up } of cluster.members.values()) if (up) cluster.tick(numberOf(id));
 }
 
-/** Leaders more often than others: they are the ones that may believe too long in their office. */
+/** Prefers leaders, because a stale leader is the one that could serve stale reads. */
 function part(cluster: CoreCluster, truth: Truth, random: Draw, i: number): void {
   const { isolated } = cluster;
   if (isolated !== null) {
@@ -103,7 +103,7 @@ function deliver(cluster: CoreCluster, random: Draw): void {
 }
 
 function crash(cluster: CoreCluster, member: Member, random: Draw): void {
-  // A prefix of the writes may have reached the disk without anybody hearing of it.
+  // A prefix of the pending writes may have reached the disk unreported.
   for (const write of member.writes.splice(0, below(random, member.writes.length + 1))) {
     applyWrite(member.disk, write);
   }
@@ -118,7 +118,7 @@ function snapshotSomewhere(cluster: CoreCluster, member: Member, random: Draw): 
   cluster.snapshot(numberOf(member.id), index, keepFrom);
 }
 
-/** What a driver says of its connections; only of a dead process does it say that it is gone. */
+/** Reports connection events like the driver. Only a dead process is reported as gone. */
 function report(cluster: CoreCluster, member: Member, random: Draw): void {
   const number = numberOf(member.id);
   const other = pick(random, [...cluster.members.values()]);
@@ -144,7 +144,7 @@ function change(cluster: CoreCluster, names: number, perils: Perils, random: Dra
   cluster.input(numberOf(member.id), { kind: "change-membership", change: wanted });
 }
 
-/** The disk of a member loses something, if with it no more have than a minority of any membership in use. */
+/** Causes data loss on a member, unless that would affect a majority of any active configuration. */
 function lose(cluster: CoreCluster, victim: Member, random: Draw): void {
   const all = [...cluster.members.values()];
   const hurt = new Set([...all.filter(isHurt), victim].map(({ id }) => id));

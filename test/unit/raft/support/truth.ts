@@ -1,5 +1,5 @@
-// What must hold of a cluster at every moment, whatever happens to it: the properties of the Raft paper's figure 3, that
-// no two committed configurations can decide without each other, and that no read is older than what it began after.
+// The safety invariants of a cluster: the properties of the Raft paper's figure 3, overlapping quorums between
+// committed configurations, and linearizable reads.
 
 import type { Output } from "../../../../src/raft/io.ts";
 import { groupIdOf } from "../../../../src/raft/membership/group-id.ts";
@@ -8,7 +8,7 @@ import type { Entry, Membership } from "../../../../src/raft/types.ts";
 import { type CoreCluster, type Member, show } from "./core-cluster.ts";
 
 export class Truth {
-  /** The entry committed at each index, by whoever said so first. */
+  /** The first entry reported as committed at each index. */
   readonly committed: Map<number, string> = new Map();
   readonly leaders: Map<number, string> = new Map();
   /** Committed memberships by index. */
@@ -16,14 +16,14 @@ export class Truth {
   highest = 0;
   /** Snapshots installed from a leader. */
   restores = 0;
-  /** Members that were whole again after a loss. */
+  /** Completed log repairs. */
   healed = 0;
   reads = 0;
-  /** Some member has known its group. */
+  /** True once any member has a group id. */
   grouped = false;
   private readonly founders: Membership;
   private readonly name: string;
-  /** The highest committed index when a read began, by its id. */
+  /** The highest committed index at the start of each read, by read id. */
   private readonly readsBegun: Map<number, number> = new Map();
 
   constructor(name: string, founders: Membership) {
@@ -33,7 +33,7 @@ export class Truth {
 
   watch(member: Member, output: Output): void {
     if (output.restore !== null) this.restores++;
-    this.healed += output.trace.filter(({ event }) => event === "raft.healed").length;
+    this.healed += output.trace.filter(({ event }) => event === "raft.log-repaired").length;
     for (const entry of output.committed) this.noteCommitted(entry);
     if (output.roleChange?.role === "leader") this.noteLeader(output.roleChange.term, member);
     for (const read of output.reads) {
@@ -45,7 +45,9 @@ export class Truth {
     this.readsBegun.set(id, this.highest);
   }
 
-  /** Log matching: same index and term, same entries up to there; and what is committed is what was committed. */
+  /**
+   * Log matching: logs with the same index and term are identical up to there, and agree with the committed entries.
+   */
   checkLogs(cluster: CoreCluster): void {
     const all = [...cluster.members.values()];
     this.checkGroups(all);
@@ -55,7 +57,7 @@ export class Truth {
     }
   }
 
-  /** Each committed configuration follows from the one before in a way that leaves them a common quorum. */
+  /** Consecutive committed configurations must have overlapping quorums. */
   checkMemberships(): void {
     let before = this.founders;
     for (const index of [...this.memberships.keys()].sort((a, b) => a - b)) {
@@ -65,7 +67,7 @@ export class Truth {
     }
   }
 
-  /** One group: members that insist on different ones would never speak to each other again. */
+  /** All members must enforce the same group id, or they could never talk to each other again. */
   private checkGroups(members: readonly Member[]): void {
     const ids = new Set(members.map(({ core }) => groupIdOf(core)).filter((id) => id !== null));
     if (ids.size > 1) this.fail(`members belong to different groups: ${[...ids].join(" and ")}`);
@@ -102,7 +104,7 @@ export class Truth {
     }
   }
 
-  /** Linearizability of reads: what was committed before the read began is seen by it. */
+  /** Linearizability: a read sees everything committed before it started. */
   private checkRead(id: number, index: number): void {
     const begun = this.readsBegun.get(id) ?? 0;
     this.reads++;

@@ -1,4 +1,4 @@
-// A clock that stands still until it is advanced. Promises that are due settle between timers.
+// A manually advanced clock. Pending promises settle between timers.
 import { asMillis, type Millis } from "../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
 
@@ -31,7 +31,7 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** The same time as one process sees it: after `die` none of its timers run. */
+  /** The clock for one process. Its timers stop after `die`. */
   ofProcess(): { readonly clock: Clock; die(): void } {
     let dead = false;
     const clock: Clock = {
