@@ -1,4 +1,4 @@
-// What an agent is to the rooms around it: how it is made, what it can be told, what it says of itself.
+// The agent's interface to other modules: its options, its operations and its status.
 import type { NamesContact } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -18,14 +18,14 @@ import type { AgentFacts } from "./views/facts.ts";
 export interface AgentOptions {
   readonly clock: Clock;
   /**
-   * Milliseconds since the epoch by a clock that nobody sets and that goes on when the agent is started again: for what lasts.
-   * The wall clock if left out.
+   * Milliseconds since the epoch on a clock that is never adjusted and continues across agent restarts. Used for
+   * persisted deadlines. Defaults to the wall clock.
    */
   readonly steadyMs?: () => number;
   readonly random: Random;
   /** Dials masters. */
   readonly network: Pick<Network, "dial">;
-  /** For checkpoints. */
+  /** Stores the checkpoints. */
   readonly disk: Disk;
   readonly runtime: Runtime;
   readonly sandboxes: Sandboxes;
@@ -36,38 +36,38 @@ export interface AgentOptions {
   readonly tracer: Tracer;
   /** `host:port` of every master. Not empty. */
   readonly masters: readonly string[];
-  /** Tepui's version, told to the master. */
+  /** Tepui's version, reported to the master. */
   readonly version: string;
-  /** By which an executor shows that it is the one of its container; executors get none if left out. */
+  /** Issues the authentication token for a container's executor. If omitted, executors get no token. */
   readonly tokenOf?: (container: ContainerRecord) => Promise<string>;
   readonly settings: AgentSettings;
-  /** What keeps the agent, as it is set up now, from going on with what runs; null if nothing does. */
+  /** Returns the reason why the agent's current configuration is incompatible with the running workloads, or null. */
   readonly objection?: (work: readonly RunningWork[]) => Promise<string | null>;
-  /** With each registration: who answers for the names of tasks; null if the master does not say. */
+  /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
   readonly onNames?: (names: NamesContact | null) => void;
-  /** Certificates that hold no more, by their ids. */
+  /** Called with the ids of revoked certificates. */
   readonly onRevoked?: (certificates: readonly string[]) => void;
   readonly onEnd: (end: AgentEnd) => void;
 }
 
-/** The agent has ended by itself. */
+/** Why the agent exited, other than through `stop`. */
 export interface AgentEnd {
   readonly reason: string;
   /**
-   * A checkpoint could not be written: the process must end at once, without calling anything here. False if the agent was
-   * told to end, by the master or by `shutdown`.
+   * True if a checkpoint write failed: the process must exit immediately, without calling the agent again. False if the
+   * master or `shutdown` requested the exit.
    */
   readonly failed: boolean;
-  /** The master did not take it. */
+  /** The master rejected the registration. */
   readonly refused?: true;
 }
 
 export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | "port" | "sandboxMount"> {
-  /** Not known if left out. */
+  /** The machine's identity; unknown if omitted. */
   readonly place?: PlaceRecord;
   readonly gpus?: readonly string[];
   readonly sandboxKeptMs?: number;
-  /** How often it is looked for containers that take more of the disk than they were given; never if left out. */
+  /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
   readonly diskWatchMs?: number;
   readonly executorRegistrationMsMax?: number;
   readonly executorReregistrationMsMax?: number;
@@ -76,40 +76,44 @@ export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | 
 
 export interface Agent {
   /**
-   * Reads the checkpoints, finds its containers again, then connects. Rejects if runtime or checkpoints cannot be used, and
-   * with AgentRefused if the agent cannot go on with what runs.
+   * Reads the checkpoints, recovers the containers, then connects to a master. Rejects if the runtime or the
+   * checkpoints are unusable, and with AgentRejected if the configuration is incompatible with the running workloads.
    */
   start(): Promise<void>;
-  /** Tasks and executors go on. */
+  /** Stops the agent. Tasks and executors keep running. */
   stop(): Promise<void>;
-  /** Kills every task, unregisters and ends. */
+  /** Kills every task, unregisters and exits. */
   shutdown(): Promise<void>;
   status(): AgentStatus;
   readonly executors: ExecutorEndpoint;
   readonly containers: ContainerEndpoint;
-  /** It was started, and has not found its containers again yet. */
+  /** True until the agent has recovered its containers. */
   readonly isRecovering: boolean;
-  /** Its records as they are now, to be looked at and not changed. */
+  /** A read-only view of the current records. */
   readonly facts: AgentFacts;
-  /** What a container uses of the machine; null if that cannot be told. */
+  /** Returns a container's resource usage, or null if it cannot be measured. */
   usage(id: ContainerId): Promise<ResourceStatistics | null>;
-  /** Removes images that nothing uses. @param excluded references that stay @returns the names of what went */
+  /**
+   * Removes unused images.
+   * @param excluded references of images to keep
+   * @returns the names of the removed images
+   */
   pruneImages(excluded: readonly string[]): Promise<readonly string[]>;
 }
 
-/** For the calls that launch containers without a task, and for those that attach to them. */
+/** Serves the calls that launch containers without a task and the calls that attach to containers. */
 export interface ContainerEndpoint {
   call(call: ContainerCall): Promise<ExecutorReply>;
-  /** Of a container that was launched with `io`; undefined if there are none. */
+  /** Returns the standard streams of a container that was launched with `io`, or undefined. */
   streams(path: ContainerPath): ContainerStreams | undefined;
-  /** Of a container that runs and writes to files of its own; undefined of others. */
+  /** Returns undefined unless the container is running and writes its output to its own sandbox. */
   attached(path: ContainerPath): AttachedContainer | undefined;
 }
 
 export interface AttachedContainer {
-  /** Absolute path of the folder with the files `stdout` and `stderr`. */
+  /** Absolute path of the directory that contains `stdout` and `stderr`. */
   readonly sandbox: string;
-  /** Then all that it shows is in `stdout`. */
+  /** With a terminal, all output goes to `stdout`. */
   readonly hasTerminal: boolean;
   /** Undefined without a terminal. */
   keyboard(): ContainerKeyboard | undefined;
@@ -120,9 +124,12 @@ export interface AgentStatus extends SupervisorSummary {
   readonly recovering: boolean;
 }
 
-/** What the HTTP side passes executors' calls to. */
+/** Receives executor calls from the HTTP server. */
 export interface ExecutorEndpoint {
-  /** @param stream for SUBSCRIBE; events go to it from then on, the first before this resolves. Else null. */
+  /**
+   * @param stream for SUBSCRIBE, the stream that receives the events (the first one before the call resolves);
+   * otherwise null
+   */
   call(call: ExecutorCall, stream: ExecutorStream | null): Promise<ExecutorReply>;
   /** The executor has closed its stream. */
   disconnected(streamId: string): void;
@@ -132,11 +139,11 @@ export interface ExecutorStream {
   /** Unique in this process. */
   readonly id: string;
   send(event: ExecutorEvent): void;
-  /** From the agent's side; `disconnected` is not called then. */
+  /** Closes the stream from the agent's side, without a call to `disconnected`. */
   close(): void;
 }
 
-/** The supervisor's settings, with defaults where the host gives none. */
+/** Builds the supervisor's settings from the agent's options and the defaults. */
 export function supervisorSettings(options: AgentOptions): SupervisorSettings {
   const { settings } = options;
   return {

@@ -1,5 +1,6 @@
-// The agent: drives the supervisor over the ports. Inputs are handled in the order they come; the records that a batch
-// of them changed are made durable together, and only then are the effects of the batch carried out (invariant 5).
+// The agent: runs the supervisor and performs its I/O. Inputs are handled in arrival order. The records that a batch of
+// inputs changed are checkpointed together, and only then are the batch's effects performed, so that tasks survive a
+// crash of the agent.
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
@@ -67,7 +68,7 @@ class AgentDriver implements Agent {
   readonly #launches: LaunchQueue;
   readonly #fetches: Fetches;
   readonly #checker: Checker;
-  /** What is being done in the background. */
+  /** Background jobs in progress. */
   readonly #errands = new Set<Promise<void>>();
   #endDiskWatch: () => void = () => undefined;
   #endGathering: () => void = () => undefined;
@@ -135,7 +136,7 @@ class AgentDriver implements Agent {
     await this.#pump();
     this.#watchDisks();
     this.#link.start();
-    // The master need not wait for it.
+    // Runs in the background, so that registration is not delayed.
     this.#runErrand("kill orphans", this.#killOrphans());
   }
 
@@ -183,7 +184,7 @@ class AgentDriver implements Agent {
     return (await this.#options.runtime.pruneImages?.(excluded)) ?? [];
   }
 
-  /** Before anything is touched. */
+  /** Rejects if the configuration is incompatible with the running workloads. Runs before any container is modified. */
   async #object(): Promise<void> {
     const { objection, runtime } = this.#options;
     if (objection === undefined) return;
@@ -193,7 +194,7 @@ class AgentDriver implements Agent {
     throw new AgentRefused(reason);
   }
 
-  /** Every container that is in the records, as the runtime has it, all at once. */
+  /** Recovers all checkpointed containers from the runtime, concurrently. */
   async #recoverContainers(): Promise<readonly Input[]> {
     const { containers } = this.#core;
     const inputs = await Promise.all([...containers.values()].map((each) => this.#recoverContainer(each)));
@@ -203,14 +204,14 @@ class AgentDriver implements Agent {
 
   async #recoverContainer(container: ContainerRecord): Promise<readonly Input[]> {
     const { containerId: id } = container;
-    // Of a pod the runtime knows nothing: no process runs in it.
+    // A pod has no process, so the runtime does not track it.
     const isThere = container.phase !== "ended" && kindOf(container) !== "pod";
     const found = isThere ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
     const network = found === "gone" ? [] : await networkFound(this.#options.networks, container);
     return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid }];
   }
 
-  /** Containers that are in no record. */
+  /** Kills the containers that have no checkpoint record. */
   async #killOrphans(): Promise<void> {
     const ids = await this.#options.runtime.list();
     const orphans = ids.filter((id) => !this.#core.containers.has(id));
@@ -226,13 +227,13 @@ class AgentDriver implements Agent {
   }
 
   #onFrame(frame: MasterFrame): void {
-    // Instead of a registration: it was not to come.
+    // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRefused = true;
     if (frame.kind === "registered") this.#options.onNames?.(frame.names ?? null);
     this.#input({ kind: "frame", frame });
   }
 
-  /** Tasks and executors go on. */
+  /** Exits after a rejected registration. Tasks and executors keep running. */
   #endRefused(reason: string): void {
     void this.stop().then(() => this.#options.onEnd({ reason, failed: false, refused: true }));
   }
@@ -246,7 +247,7 @@ class AgentDriver implements Agent {
   #pump(): Promise<void> {
     this.#pumping ??= this.#work().finally(() => {
       this.#pumping = null;
-      // What came between the last look at the queue and this moment.
+      // Handle inputs that arrived after the queue was last checked.
       if ((this.#inputs.length > 0 || this.#isPurgeDue) && this.#phase === "running") void this.#pump();
     });
     return this.#pumping;
@@ -273,7 +274,10 @@ class AgentDriver implements Agent {
     this.#arm();
   }
 
-  /** What comes in meanwhile shares one write to the disk, one message to the master, and one entry of its log. */
+  /**
+   * Waits briefly, so that the inputs that arrive meanwhile share one disk write, one message to the master and one
+   * Raft log entry.
+   */
   #gather(): Promise<void> {
     return new Promise((resolve) => {
       this.#endGathering = resolve;
@@ -288,10 +292,10 @@ class AgentDriver implements Agent {
     return takeOutput(this.#core);
   }
 
-  /** Tasks run on, and nothing follows of what is not written down: only the agent waits. */
+  /** Tasks keep running meanwhile, and no effect is performed before its checkpoint is written. */
   #roomAgain(): Promise<void> {
     const { tracer, clock } = this.#options;
-    tracer.error("the disk is full: the agent waits for room", { retryMs: FULL_DISK_RETRY_MS });
+    tracer.error("the disk is full; waiting for free space", { retryMs: FULL_DISK_RETRY_MS });
     return new Promise((resolve) => void clock.after(FULL_DISK_RETRY_MS, resolve));
   }
 
@@ -299,7 +303,7 @@ class AgentDriver implements Agent {
     if (changes.length > 0) await this.#checkpoints?.commit(changes);
   }
 
-  /** The journal only grows, so a forgotten task's secrets would stay in it until it happens to be compacted. */
+  /** The journal is append-only, so a removed task's secrets would otherwise stay in it until the next compaction. */
   async #purgeSecrets(): Promise<void> {
     if (this.#phase !== "running") return;
     if (this.#isPurgeDue) {
@@ -314,7 +318,7 @@ class AgentDriver implements Agent {
     });
   }
 
-  /** After a failed write it is unknown what the disk holds: nothing more may be done (invariant 1). */
+  /** After a failed write the disk's contents are unknown, so the agent must not perform any further effect. */
   #fail(error: unknown): void {
     this.#halt();
     this.#options.tracer.error("checkpoint failed", { error: textOf(error) });
@@ -337,7 +341,7 @@ class AgentDriver implements Agent {
   async #endIfDone(): Promise<void> {
     const leaving = this.#core.leaving;
     if (leaving === null || this.#phase !== "running" || !isIdle(this.#core)) return;
-    // Nobody comes back for what is left of its containers.
+    // Let the container cleanup finish: no later agent process will do it.
     await Promise.all(this.#errands);
     forgetAll(this.#core);
     await this.#save(takeOutput(this.#core).changes);
@@ -401,7 +405,7 @@ class AgentDriver implements Agent {
     }
   }
 
-  /** What may fail without harm: it is done again at the latest when the agent starts the next time. */
+  /** Performs an effect whose failure is harmless, because it is repeated at the next agent start at the latest. */
   #inBackground(
     effect: Extract<
       Effect,

@@ -1,4 +1,4 @@
-// What the runtime is told of containers without a task.
+// Builds the ContainerSpec of a container that has no task: a nested, debug or standalone container.
 import type { ContainerId } from "../kernel/ids.ts";
 import type { ContainerOrder } from "./container-orders.ts";
 import { DEFAULT_PATH, specOf } from "./container-spec.ts";
@@ -11,10 +11,13 @@ import { wordsOf } from "./wishes/command.ts";
 import { variablesOf } from "./wishes/secrets.ts";
 import { TERMINAL_VARIABLES } from "./wishes/terminal.ts";
 
-/** What a container counts for is counted for the one around it. */
+/** The container's resource usage counts against its parent's limits. */
 const NO_LIMITS = { cpuMillis: 0, cpuHard: false, memoryBytes: 0 } as const;
 
-/** In a running container: with its environment and, unless the command names another, its user. */
+/**
+ * Builds the spec of a command that runs inside a running container. The command inherits the container's environment
+ * and, unless it names another, its user.
+ */
 export function insideSpec(
   id: ContainerId,
   { containerId, spec }: ContainerRecord,
@@ -48,12 +51,12 @@ export function insideSpec(
 export interface BarePlacement {
   readonly settings: SupervisorSettings;
   readonly containerId: ContainerId;
-  /** Path of the sandbox below the work folder. */
+  /** Sandbox path, relative to the work directory. */
   readonly sandbox: string;
   readonly parent: ContainerRecord | null;
 }
 
-/** With an image of its own, or none; in the network of the container that it is in. */
+/** Builds the spec of a container that has its own image, or none. It shares its parent's network. */
 export function bareSpec(placement: BarePlacement, order: ContainerOrder): ContainerSpec {
   const { settings, containerId, sandbox, parent } = placement;
   const { command, container, resources = [], io } = order;
@@ -70,6 +73,6 @@ export function bareSpec(placement: BarePlacement, order: ContainerOrder): Conta
   };
   const given = { PATH: DEFAULT_PATH, MESOS_SANDBOX: folder, MESOS_DIRECTORY: folder };
   const spec = specOf(place, command, container, given, limitsOfTask({ resources }));
-  // A terminal of its own goes on without the agent.
+  // A container's own terminal outlives the agent, so the agent does not hold its streams.
   return io === undefined || spec.terminal !== undefined ? spec : { ...spec, io };
 }

@@ -1,4 +1,4 @@
-// Callers of the agent's API who wait for a container to run or to end.
+// Tracks agent API clients that are waiting for a container to start or to exit.
 import type { ContainerId } from "../kernel/ids.ts";
 import { type Core, perform, type WaitingCaller } from "./core.ts";
 import type { ExecutorReply } from "./effects.ts";
@@ -8,7 +8,7 @@ export function keepWaiting(core: Core, id: ContainerId, caller: WaitingCaller):
   core.callers.set(id, [...(core.callers.get(id) ?? []), caller]);
 }
 
-/** It runs. */
+/** Responds to the clients that are waiting for the container to start. */
 export function answerLaunch(core: Core, id: ContainerId, reply: ExecutorReply): void {
   const callers = core.callers.get(id) ?? [];
   core.callers.set(
@@ -20,7 +20,10 @@ export function answerLaunch(core: Core, id: ContainerId, reply: ExecutorReply):
   }
 }
 
-/** It has ended, which is on its record. @param waitStatus what is known of one whose record does not say how */
+/**
+ * Responds to all waiting clients after the container's exit has been recorded.
+ * @param waitStatus used if the record has no exit information
+ */
 export function answerWaits(core: Core, container: ContainerRecord, waitStatus: number | null = null): void {
   const callers = core.callers.get(container.containerId) ?? [];
   core.callers.delete(container.containerId);

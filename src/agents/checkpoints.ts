@@ -1,7 +1,9 @@
-// The agent's memory on disk: keyed records in one journal of checksummed batches. A batch is there whole or not at
-// all. File `checkpoints-<n>`; the highest n counts. Frame: length and CRC-32 of the payload (little-endian u32 each),
-// then a msgpack list of [key, record or null]. A torn end is cut off; damage before the end is refused. The file goes on
-// with zeros: room that is taken before it is needed, so that what becomes of tasks can be written down on a full disk.
+// The agent's checkpoints: keyed records in a journal of atomic, checksummed batches. The journal is the file
+// `checkpoints-<n>` with the highest n.
+//
+// A frame holds the payload's length and CRC-32 (each a little-endian u32), then a msgpack list of [key, record or
+// null]. A torn final frame is discarded; corruption before it is an error. The file ends with preallocated zeros, so
+// that task status changes can still be checkpointed on a full disk.
 import { Packr } from "msgpackr";
 import { maxOf } from "../kernel/lists.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
@@ -12,38 +14,44 @@ const HEADER_BYTES = 8;
 const COMPACT_FACTOR = 4;
 const FOLDER = "checkpoints";
 const DRAFT = `${FOLDER}/draft`;
-/** As packed in a task or executor with a secret: the type of a variable or volume, and the field of an image pull config. */
+/**
+ * Byte patterns that indicate a secret in a packed record: the type of a variable or volume, and the image pull config
+ * field.
+ */
 const SECRET_MARKS = ["\xa6SECRET", "\xa6config"].map((mark) => Buffer.from(mark, "latin1"));
 const packr = new Packr({ useRecords: false });
 
-/** A key with its packed record, or null to forget it. */
+/** A key with its packed record, or with null to delete the record. */
 export type Change = readonly [key: string, record: Uint8Array | null];
 
 export function packRecord(record: unknown): Uint8Array {
   return new Uint8Array(packr.pack(record));
 }
 
-/** The journal cannot be read: it was damaged after it had been written. */
+/** The journal is unreadable because it was corrupted after it was written. */
 export class CheckpointDamage extends Error {}
 
 export interface Checkpoints {
-  /** What was read at opening: the newest record of every key. */
+  /** The latest record of every key at the time the journal was opened. */
   readonly recovered: ReadonlyMap<string, unknown>;
   /**
-   * Makes the changes durable, all or none. One call at a time. After a rejection it is unknown what is on the disk:
-   * the agent must end.
+   * Makes the changes durable, atomically. Calls must not overlap. After a rejection the disk's contents are unknown,
+   * and the agent must exit.
    */
   commit(changes: readonly Change[]): Promise<void>;
-  /** The file still has a record with a secret that has been deleted since. */
+  /** True if the file still contains a deleted record that held a secret. */
   readonly hasDeletedSecrets: boolean;
-  /** Rewrites the file with only the live records, if the disk has room. Never during a commit; rejects as that does. */
+  /**
+   * Rewrites the file with only the live records, if the disk has space. Must not overlap a commit, and fails like one.
+   */
   compact(): Promise<void>;
   close(): Promise<void>;
 }
 
 /**
- * @param roomAgain waits for a full disk to have room; after that the write is tried again. Without it a commit rejects.
- * @throws CheckpointDamage, or whatever the disk rejects with
+ * @param waitForSpace called when the disk is full; the write is retried when it resolves. Without it, the commit
+ * rejects.
+ * @throws CheckpointCorruptionError, or the disk's own error
  */
 export async function openCheckpoints(disk: Disk, roomAgain?: () => Promise<void>): Promise<Checkpoints> {
   await disk.makeDirectory(FOLDER);
@@ -62,14 +70,14 @@ class Journal implements Checkpoints {
   #file: DiskFile;
   #generation: number;
   readonly #roomAgain: (() => Promise<void>) | undefined;
-  /** Where the next batch goes. */
+  /** Offset of the next batch. */
   #size = 0;
-  /** Size of the file: with the zeros. */
+  /** File size, including the preallocated zeros. */
   #room = 0;
   #liveBytes = 0;
-  /** A rewriting for which the disk had no room is tried again at this size. */
+  /** A compaction that failed on a full disk is retried at this size. */
   #compactFrom = 0;
-  /** The packed record of every live key, to rewrite the journal from. */
+  /** The packed record of every live key, for compaction. */
   readonly #live = new Map<string, Uint8Array>();
   recovered: ReadonlyMap<string, unknown> = new Map();
   hasDeletedSecrets = false;
@@ -88,8 +96,8 @@ class Journal implements Checkpoints {
     const last = this.#readFrames(bytes, written);
     const torn = Math.max(0, written - this.#size);
     if (torn > 0) await this.#file.write(this.#size, new Uint8Array(torn));
-    // If its sync had failed, reads would still find it in the operating system's cache, and a later sync would succeed
-    // without writing it.
+    // Rewrite the last batch. If its sync had failed, reads would still find it in the page cache, and a later sync
+    // would succeed without writing it.
     if (last < this.#size) await this.#file.write(last, bytes.subarray(last, this.#size));
     if (this.#room > 0) await this.#file.sync();
     this.recovered = new Map([...this.#live].map(([key, packed]) => [key, packr.unpack(packed)]));
@@ -115,7 +123,7 @@ class Journal implements Checkpoints {
     if (this.#wantsCompaction()) await this.compact();
   }
 
-  /** A batch that was not written whole is written anew over what there is of it. */
+  /** On a full disk, retries the whole frame at the same offset, overwriting any partial write. */
   async #write(frame: Uint8Array): Promise<void> {
     for (;;) {
       try {
@@ -128,7 +136,10 @@ class Journal implements Checkpoints {
     }
   }
 
-  /** Half of it may be used up before more is taken. @param end of what is to be written now */
+  /**
+   * Preallocates more space once half of the reserve is used.
+   * @param end offset at which the pending write ends
+   */
   async #takeRoom(end: number): Promise<void> {
     if (this.#room >= end + CHECKPOINT_ROOM_BYTES / 2) return;
     const missing = end + CHECKPOINT_ROOM_BYTES - this.#room;
@@ -144,7 +155,7 @@ class Journal implements Checkpoints {
     await this.#file.close();
   }
 
-  /** @returns where the last whole batch begins */
+  /** @returns the offset of the last complete batch */
   #readFrames(bytes: Uint8Array, written: number): number {
     let last = 0;
     for (;;) {
@@ -182,7 +193,7 @@ class Journal implements Checkpoints {
     }
   }
 
-  /** Writes a new generation beside the old one; it counts from the rename on. */
+  /** Writes the next generation beside the current one. The rename makes it current. */
   async #compact(): Promise<void> {
     const next = this.#generation + 1;
     await this.#disk.remove(DRAFT);
@@ -214,14 +225,16 @@ function mayHoldSecret({ buffer, byteOffset, byteLength }: Uint8Array): boolean 
   return SECRET_MARKS.some((mark) => record.includes(mark));
 }
 
-/** Of a file with room at its end: nothing was written there, but perhaps the last zeros of a batch. */
+/**
+ * Returns the length without trailing zeros. These are preallocated space, but may include the last bytes of a batch.
+ */
 function lengthWithoutZeros(bytes: Uint8Array): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end--;
   return end;
 }
 
-/** Of a write: nothing is unknown after it. */
+/** A write that failed on a full disk leaves the file in a known state, so it can be retried. */
 function isFull(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   return code === "ENOSPC" || code === "EDQUOT";
@@ -253,7 +266,7 @@ function setUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value >>> 24;
 }
 
-/** The payload of the frame at an offset, or null if there is no whole and undamaged one. */
+/** Returns the payload of the frame at an offset, or null if the frame is incomplete or corrupt. */
 function frameAt(bytes: Uint8Array, offset: number): Uint8Array | null {
   if (offset + HEADER_BYTES > bytes.length) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset + offset);
@@ -266,8 +279,8 @@ function frameAt(bytes: Uint8Array, offset: number): Uint8Array | null {
 }
 
 /**
- * A batch is written only after the one before it is durable: what follows the last whole frame is a torn write, unless
- * a whole frame begins somewhere in it.
+ * A batch is written only after the previous one is durable. So the bytes after the last complete frame are a torn
+ * write, unless a complete frame starts somewhere in them, which means corruption.
  */
 function refuseDamage(bytes: Uint8Array, from: number, to: number): void {
   for (let offset = from + 1; offset + HEADER_BYTES < to; offset++) {
@@ -279,7 +292,10 @@ function refuseDamage(bytes: Uint8Array, from: number, to: number): void {
   }
 }
 
-/** A msgpack list whose first item is a pair: spares the checksum of nearly every offset that is no frame's. */
+/**
+ * Checks for a msgpack list whose first item is a pair. This avoids a checksum at nearly every offset that starts no
+ * frame.
+ */
 function looksLikeBatch(bytes: Uint8Array, at: number): boolean {
   const marker = bytes[at] ?? 0;
   const skip = marker === 0xdc ? 3 : marker === 0xdd ? 5 : (marker & 0xf0) === 0x90 ? 1 : 0;

@@ -1,5 +1,5 @@
-// Containers that executors, operators, sessions and checks launch themselves, wait for, signal and remove. They are named as on
-// the wire: by what each container around them is called, from the outermost on.
+// Launches, waits for, signals and removes containers on behalf of executors, operators, sessions and checks. As in the
+// agent API, a container is addressed by the names of its ancestors and itself, starting at the root.
 import { uuidFrom } from "../kernel/random.ts";
 import { bareSpec, insideSpec } from "./bare-spec.ts";
 import { answerLaunch, keepWaiting } from "./callers.ts";
@@ -24,7 +24,7 @@ import { faultOfCommand } from "./runtimes/check-spec.ts";
 import { nestedSandboxPath, standaloneSandboxPath } from "./sandbox-layout.ts";
 import { unsupportedBy } from "./unsupported.ts";
 
-/** @returns null if the answer comes later */
+/** @returns the response, or null if it is sent later */
 export function containerCall(core: Core, call: ContainerCall, requestId: number): ExecutorReply | null {
   if (call.do === "launch") return launch(core, call.order, requestId);
   const container = findContainer(core, call.path);
@@ -58,7 +58,7 @@ function standaloneCalled(core: Core, name: string): ContainerRecord | undefined
 }
 
 function launch(core: Core, order: ContainerOrder, requestId: number): ExecutorReply | null {
-  if (core.leaving !== null) return { status: 503, text: "The agent is ending" };
+  if (core.leaving !== null) return { status: 503, text: "The agent is shutting down" };
   if (findContainer(core, order.path) !== undefined) return { status: 202, text: "" };
   const around = order.path.slice(0, -1);
   const parent = around.length === 0 ? null : (findContainer(core, around) ?? null);
@@ -79,15 +79,15 @@ function launch(core: Core, order: ContainerOrder, requestId: number): ExecutorR
 
 function faultOf({ path, kind }: ContainerOrder, parent: ContainerRecord | null): string | null {
   if (path.length > NESTED_DEPTH_MAX)
-    return `More than ${NESTED_DEPTH_MAX} containers in each other (NESTED_DEPTH_MAX)`;
+    return `Containers cannot be nested more than ${NESTED_DEPTH_MAX} levels deep (NESTED_DEPTH_MAX)`;
   if (kind === "standalone")
-    return path.length === 1 ? null : "A container in another one is no standalone one";
+    return path.length === 1 ? null : "A standalone container cannot have a parent";
   if (parent === null) return `Container '${path.slice(0, -1).join(".")}' cannot be found`;
   if (parent.phase !== "running" || parent.ending !== null) {
-    return `Container '${path.slice(0, -1).join(".")}' does not run`;
+    return `Container '${path.slice(0, -1).join(".")}' is not running`;
   }
   return kindOf(parent) === "pod" && kind === "debug"
-    ? "No process runs in a pod itself: name one of the containers in it"
+    ? "A pod has no process of its own: specify one of its containers"
     : null;
 }
 
@@ -97,7 +97,7 @@ function unsupportedOf(
   parent: ContainerRecord | null,
 ): readonly string[] {
   const around = parent === null ? undefined : sandboxAround(settings, parent);
-  const gpus = gpusOf(resources) > 0 ? ["gpus of a container that is no task's"] : [];
+  const gpus = gpusOf(resources) > 0 ? ["gpus for a container without a task"] : [];
   const others = resources.filter(({ name }) => name !== "gpus");
   return [...gpus, ...unsupportedBy({ command, container, resources: others }, settings.runtime, around)];
 }
@@ -142,7 +142,7 @@ function wait(core: Core, container: ContainerRecord, requestId: number): Execut
   return null;
 }
 
-/** A task's own container ends as by a KILL: the framework hears that it was killed. */
+/** Signaling a task's container acts like a KILL call, so the framework receives TASK_KILLED. */
 function signal(
   core: Core,
   container: ContainerRecord,
@@ -164,11 +164,11 @@ function isBare(container: ContainerRecord): boolean {
 
 function remove(core: Core, container: ContainerRecord, isForced: boolean): ExecutorReply {
   const { containerId: id } = container;
-  if (!isBare(container)) return { status: 400, text: `Container '${id}' is a task's or an executor's own` };
+  if (!isBare(container)) return { status: 400, text: `Container '${id}' belongs to a task or an executor and cannot be removed` };
   if (container.phase !== "ended") {
-    if (!isForced) return { status: 400, text: `Container '${container.name ?? id}' runs` };
+    if (!isForced) return { status: 400, text: `Container '${container.name ?? id}' is still running` };
     container.isForgotten = true;
-    answerLaunch(core, id, { status: 400, text: "It was removed" });
+    answerLaunch(core, id, { status: 400, text: "The container was removed" });
     end(core, container, "kill", 0);
     return { status: 200, text: "" };
   }

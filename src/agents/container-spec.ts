@@ -1,6 +1,5 @@
-// From TaskInfo and ExecutorInfo to what the runtime is told: program, environment, user, image, limits. No resources
-// are added to what the task has: the agent has no executor process of its own that would need them, as Mesos' agent
-// has.
+// Builds a ContainerSpec (command, environment, user, image, limits) from a TaskInfo or an ExecutorInfo. Unlike Mesos,
+// the agent adds no resources to a command task, because it runs no executor process for it.
 
 import { durationMs, durationText } from "../contract/durations.ts";
 import type {
@@ -31,20 +30,20 @@ import { type Wishes, wishesOf } from "./wishes/wishes.ts";
 
 export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** What both kinds of container share. */
+/** Where a container runs: the context that task and executor specs both need. */
 export interface Placement {
   readonly settings: SupervisorSettings;
   readonly agentId: string;
   readonly containerId: ContainerId;
   readonly framework: FrameworkInfo;
   readonly frameworkId: string;
-  /** Path of the sandbox below the work folder. */
+  /** Sandbox path, relative to the work directory. */
   readonly sandbox: string;
-  /** In which the container is. */
+  /** The parent container, if any. */
   readonly pod?: ContainerRecord;
 }
 
-/** Of a pod there is a sandbox, and no process: volumes elsewhere, limits of processes and rights are nobody's. */
+/** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
 export function podSpec(
   placement: Placement,
   executor: ExecutorInfo,
@@ -54,7 +53,7 @@ export function podSpec(
   const { network } = networkAsked(executor.container, null);
   const wishes = wishesOf({}, executor.container, true, sandboxesOf(placement));
   const { sharesIpc, shmBytes } = wishes.linux;
-  // For tasks that ask for their parent's.
+  // Retained for tasks that share their parent's IPC namespace.
   const ipc = {
     ...(sharesIpc === undefined ? {} : { sharesIpc }),
     ...(shmBytes === undefined ? {} : { shmBytes }),
@@ -74,7 +73,7 @@ export function podSpec(
   };
 }
 
-/** @param executorId of the pod that the task is in; else the task's own id */
+/** @param executorId the pod's executor id for a task in a pod; otherwise the task id */
 export function commandSpec(
   placement: Placement,
   task: TaskInfo,
@@ -90,7 +89,10 @@ export function commandSpec(
   return specOf(placement, command, task.container, environment, limits);
 }
 
-/** With the environment that Mesos promises to executors. @param tasks with which it begins */
+/**
+ * Includes the environment variables that Mesos guarantees to executors.
+ * @param tasks the executor's initial tasks
+ */
 export function executorSpec(
   placement: Placement,
   executor: ExecutorInfo,
@@ -112,12 +114,12 @@ export function userOf(command: CommandInfo, framework: FrameworkInfo): string |
   return command.user ?? (framework.user === "" ? null : framework.user);
 }
 
-/** Its own, or that of the pod; undefined for the machine's. */
+/** Returns the container's own network or its pod's; undefined for the host network. */
 function networkOf({ pod }: Placement, container: ContainerInfo | undefined): ContainerSpec["network"] {
   return networkAsked(container, null).network ?? (pod === undefined ? undefined : sharedNetwork(pod.spec));
 }
 
-/** The IPC of a parent is the machine's only if the parent has that itself. */
+/** Resolves a shared IPC namespace: it is the host's only if the parent itself uses the host's. */
 function withIpcOf(around: ContainerRecord | undefined, linux: LinuxWishes): LinuxWishes {
   if (linux.sharesIpc !== true || around === undefined) return linux;
   const { sharesIpc, shmBytes, podIpc } = around.spec.linux ?? {};
@@ -130,14 +132,14 @@ function withIpcOf(around: ContainerRecord | undefined, linux: LinuxWishes): Lin
   return { ...others, podIpc: shared };
 }
 
-/** What is in a container of a pod is bounded with the pod's as well. */
+/** A container nested in a pod's container also counts against the pod's limits. */
 function boundsOf(around: ContainerRecord | undefined): Pick<ContainerSpec, "group"> {
   if (around === undefined) return {};
   const group = kindOf(around) === "pod" && isBounded(around) ? around.containerId : around.spec.group;
   return group === undefined ? {} : { group };
 }
 
-/** @param given the agent's own variables, before which the command's stand */
+/** @param agentEnvironment the variables that the agent sets; the command's variables override them */
 export function specOf(
   placement: Placement,
   command: CommandInfo,
@@ -151,7 +153,7 @@ export function specOf(
   const terminal = terminalOf(container);
   const environment = terminal === null ? given : { ...TERMINAL_VARIABLES, ...given };
   const wishes = wishesOf(command, container, image !== undefined, sandboxesOf(placement));
-  // Docker knows nothing of the framework's user.
+  // As in Mesos, a Docker container ignores the framework's user.
   const user = wishes.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
   return {
     id: containerId,
@@ -175,7 +177,7 @@ function sandboxesOf({ settings, sandbox, pod }: Placement): Sandboxes {
   return pod === undefined ? { own } : { own, ...sandboxAround(settings, pod) };
 }
 
-/** The sandbox of a container, as those in it may ask for parts of it. */
+/** Describes a container's sandbox for nested containers that mount parts of it. */
 export function sandboxAround(
   settings: SupervisorSettings,
   { sandbox, spec }: ContainerRecord,
@@ -187,7 +189,7 @@ function agentVariables(given: Readonly<Record<string, string>>, { environment }
   return Object.keys(given).filter((name) => !Object.hasOwn(environment, name));
 }
 
-/** Records are to hold nothing that nobody wishes. */
+/** Omits empty options, to keep checkpoint records small. */
 function groupsOf(wishes: Wishes): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
   const { mounts, linux, workingFolder, imageLogins } = wishes;
   return {
@@ -213,7 +215,7 @@ function baseEnvironment(
   const agent = addressText({ host: settings.ip, port: settings.port });
   return {
     PATH: DEFAULT_PATH,
-    // In a network of its own it is to take the address that it finds there.
+    // With its own network, the process must discover its address there.
     LIBPROCESS_IP: network === undefined ? settings.ip : "0.0.0.0",
     LIBPROCESS_PORT: "0",
     MESOS_AGENT_ENDPOINT: agent,

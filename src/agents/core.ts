@@ -1,5 +1,5 @@
-// The supervisor's state and the few operations that all of its parts share: marking records for the disk, ordering
-// effects, finding things. No I/O: time and randomness come in with every step.
+// The supervisor's state and the operations that all its parts share: marking records for checkpointing, queuing
+// effects and lookups. It performs no I/O: time and randomness are passed in.
 import type { DrainOrder } from "../contract/agent-protocol.ts";
 import type { AgentInfo, ExecutorEvent, FrameworkInfo } from "../contract/types.ts";
 import { present } from "../kernel/assert.ts";
@@ -35,20 +35,20 @@ import { noTraffic, type Traffic } from "./traffic.ts";
 import { History } from "./views/history.ts";
 
 export interface SupervisorSettings {
-  /** Of the machine that the agent runs on. */
+  /** The identity of the machine that the agent runs on. */
   readonly place: PlaceRecord;
   readonly runtime: RuntimeName;
   /** As advertised; `id` is not set. */
   readonly info: AgentInfo;
-  /** The address that tasks and executors are told, such as `10.0.0.7`. */
+  /** The agent's address as given to tasks and executors, such as `10.0.0.7`. */
   readonly ip: string;
-  /** Port of the agent's HTTP side. */
+  /** Port of the agent's HTTP server. */
   readonly port: number;
   /** Where a sandbox appears in a container with an image. */
   readonly sandboxMount: string;
-  /** Names of the GPUs that containers may have; none if left out. */
+  /** Names of the GPUs available to containers; none if omitted. */
   readonly gpus?: readonly string[];
-  /** Executors get tokens by which they show who they are. */
+  /** Executors are issued authentication tokens. */
   readonly givesTokens?: true;
   readonly sandboxKeptMs: number;
   readonly executorRegistrationMsMax: number;
@@ -60,9 +60,9 @@ export interface SupervisorSettings {
 }
 
 export interface Moment {
-  /** For people. */
+  /** For timestamps that users see. */
   readonly wallMs: number;
-  /** Of what lasts and is on record: see AgentOptions. */
+  /** For persisted deadlines; see `AgentOptions.steadyMs`. */
   readonly steadyMs: number;
   readonly monotonicMs: number;
 }
@@ -78,45 +78,45 @@ export interface Core {
   readonly tracer: Tracer;
   now: Moment;
   agentId: string | null;
-  /** Of this process, among all of the agent's. */
+  /** Identifies this agent process among all processes with the same agent id. */
   readonly instance: string;
-  /** Where the agent last registered; null if that was not written down. */
+  /** The machine on which the agent last registered; null if it was not recorded. */
   place: PlaceRecord | null;
-  /** While its tasks are to end and no other is taken. */
+  /** Set while the agent is draining: its tasks are killed and new ones are dropped. */
   drain: DrainOrder | null;
-  /** Wall clock; of an order that was there when this process started, that start. */
+  /** Wall-clock time at which the drain started, or at which this process started if that is later. */
   drainSinceMs: number;
-  /** Why the agent is ending, and whether the master said so; null while it takes tasks. */
+  /** Why the agent is shutting down, and whether the master requested it; null while it accepts tasks. */
   leaving: { readonly reason: string; readonly byMaster: boolean } | null;
   readonly frameworks: Map<string, FrameworkInfo>;
   readonly containers: Map<ContainerId, ContainerRecord>;
   readonly tasks: Map<string, TaskRecord>;
   readonly sandboxes: Map<string, SandboxRecord>;
-  /** What is over. */
+  /** Completed tasks, executors and frameworks. */
   readonly history: History;
   readonly traffic: Traffic;
   /** By path. */
   readonly volumes: Map<string, VolumeRecord>;
-  /** By which the cluster knew the agent when it last spoke of volumes; null before that. */
+  /** The registration named in the master's last `volumes` frame; null before the first one. */
   registration: string | null;
-  /** Paths of volumes that are being made or removed right now. */
+  /** Paths of the volumes that are being created or removed. */
   readonly volumesBusy: Set<string>;
-  /** Tasks whose executors are being shown volumes right now. */
+  /** Keys of the tasks whose volumes are being attached to a running executor. */
   readonly attaching: Set<string>;
-  /** Containers whose volumes are not ready, with their users. */
+  /** Containers that are waiting for their volumes, with the user that each runs as. */
   readonly waiting: Map<ContainerId, string | null>;
-  /** Containers of custom executors that have not ended, by executorKey. */
+  /** Containers of live custom executors, by executorKey. */
   readonly executors: Map<string, ContainerId>;
   readonly tasksOf: Map<ContainerId, Set<string>>;
   readonly containersOf: Map<string, Set<ContainerId>>;
-  /** What is in a container, in the order in which it came. */
+  /** The nested containers of each container, in launch order. */
   readonly childrenOf: Map<ContainerId, Set<ContainerId>>;
-  /** Callers that wait for a container to run or to end. */
+  /** Clients that are waiting for a container to start or to exit. */
   readonly callers: Map<ContainerId, readonly WaitingCaller[]>;
-  /** Subscribed executors, both ways. */
+  /** The event streams of subscribed executors, indexed in both directions. */
   readonly streams: Map<string, ContainerId>;
   readonly streamOf: Map<ContainerId, string>;
-  /** Wait before the next sending of a task's first update. Milliseconds. */
+  /** The current retry interval of each task's oldest unacknowledged update, in milliseconds. */
   readonly retryMs: Map<string, number>;
   /** Exits that were reported before the launch was. */
   readonly earlyExits: Map<ContainerId, { readonly waitStatus: number; readonly outOfMemory: boolean }>;
@@ -165,7 +165,10 @@ export function createCore(settings: SupervisorSettings, random: Random, tracer:
   };
 }
 
-/** Fills a new core with what was checkpointed. @throws Error if another version of the agent wrote it differently */
+/**
+ * Loads checkpointed records into a new core.
+ * @throws Error if the checkpoint format is not supported
+ */
 export function loadRecords(core: Core, records: ReadonlyMap<string, unknown>): void {
   for (const [key, record] of records) loadRecord(core, key, record);
 }
@@ -183,7 +186,9 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "sandbox") core.sandboxes.set((record as SandboxRecord).path, record as SandboxRecord);
 }
 
-/** The changed records since the last call, packed as they are at this moment: they may change while they are written. */
+/**
+ * Returns the records changed since the last call. They are packed now, because they may change again during the write.
+ */
 export function takeChanges(core: Core): readonly Change[] {
   const changes = [...core.dirty].map(([key, record]): Change => [key, record && packRecord(record)]);
   core.dirty.clear();
@@ -192,7 +197,7 @@ export function takeChanges(core: Core): readonly Change[] {
 
 function loadAgent(core: Core, record: AgentRecord): void {
   if (record.format !== CHECKPOINT_FORMAT) {
-    throw new Error(`the checkpoints are of format ${record.format}, this agent reads ${CHECKPOINT_FORMAT}`);
+    throw new Error(`unsupported checkpoint format ${record.format}: this agent reads format ${CHECKPOINT_FORMAT}`);
   }
   core.agentId = record.agentId;
   core.drain = record.drain ?? null;
@@ -289,7 +294,7 @@ function indexTask(core: Core, task: TaskRecord): void {
   core.tasksOf.set(task.containerId, siblings.add(key));
 }
 
-/** Drops a task whose end has been acknowledged, and its container if that has ended. */
+/** Removes a task whose terminal update has been acknowledged, and its container if that has exited. */
 export function forgetTask(core: Core, task: TaskRecord): void {
   const key = taskKey(task.frameworkId, task.taskId);
   core.tasks.delete(key);
@@ -306,8 +311,9 @@ export function forgetTask(core: Core, task: TaskRecord): void {
 }
 
 /**
- * An ended container is remembered until every task of it is settled and nothing in it is remembered, one whose end may be
- * asked for until its parent has ended or it is removed; its sandbox longer.
+ * Removes an exited container's record once it has no tasks and no nested containers left. If clients may still wait
+ * for its exit status, the record stays until the container is removed or its parent exits. The sandbox is retained
+ * longer.
  */
 export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   const container = core.containers.get(id);
@@ -319,7 +325,7 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   if (container.isPassing !== true) core.dirty.set(containerKey(id), null);
   core.childrenOf.delete(id);
   core.callers.delete(id);
-  // The sandbox of a container in another one is a folder in that one's.
+  // A nested container's sandbox is a subdirectory of its parent's.
   if (container.parent === undefined) {
     core.history.containerEnded(container);
     addSandbox(core, { path: container.sandbox, endedMs: core.now.steadyMs });
@@ -330,7 +336,7 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   forgetFrameworkIfIdle(core, container.frameworkId);
 }
 
-/** The container that is in no other one: of a task in a pod, the pod. */
+/** Returns the top-level ancestor. For a task in a pod, that is the pod. */
 function outermost(core: Core, id: ContainerId | null): ContainerId | null {
   const parent = id === null ? undefined : core.containers.get(id)?.parent;
   return parent === undefined ? id : outermost(core, parent);
@@ -340,10 +346,10 @@ function childIds(core: Core, id: ContainerId): Set<ContainerId> {
   return core.childrenOf.get(id) ?? new Set();
 }
 
-/** The containers in one, also those that have ended and are remembered. */
+/** Returns a container's nested containers, including exited ones that still have a record. */
 export function childrenIn(core: Core, id: ContainerId): readonly ContainerRecord[] {
   return [...childIds(core, id)].map((child) =>
-    present(core.containers.get(child), "a container in another one is not there", { id: child }),
+    present(core.containers.get(child), "nested container has no record", { id: child }),
   );
 }
 
@@ -361,7 +367,7 @@ function forgetFrameworkIfIdle(core: Core, frameworkId: string): void {
 export function tasksIn(core: Core, id: ContainerId): readonly TaskRecord[] {
   const keys = [...(core.tasksOf.get(id) ?? [])];
   return keys.map((key) =>
-    present(core.tasks.get(key), "a container names a task that is not there", { key }),
+    present(core.tasks.get(key), "container refers to an unknown task", { key }),
   );
 }
 
@@ -404,7 +410,7 @@ export function dropStream(core: Core, id: ContainerId): string | null {
   return streamId;
 }
 
-/** Sets a deadline that is on record, so that it holds across restarts, on the clock of this process. */
+/** Sets a persisted deadline, converting it from the steady clock to this process's monotonic clock. */
 export function setSteadyDeadline(core: Core, name: string, atSteadyMs: number): void {
   core.deadlines.set(name, core.now.monotonicMs + Math.max(0, atSteadyMs - core.now.steadyMs));
 }

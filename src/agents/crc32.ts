@@ -1,4 +1,5 @@
-// CRC-32 (IEEE 802.3, reflected), as zlib has it: by Node, where it is a version that has it, which is ten times as fast.
+// CRC-32 (IEEE 802.3, reflected), as in zlib. Uses Node's native implementation if available, which is ten times
+// faster.
 import * as zlib from "node:zlib";
 
 const table = Uint32Array.from({ length: 256 }, (_unused, index) => {
@@ -9,7 +10,7 @@ const table = Uint32Array.from({ length: 256 }, (_unused, index) => {
 
 export const crc32: (bytes: Uint8Array) => number = "crc32" in zlib ? (bytes) => zlib.crc32(bytes) : byTable;
 
-/** For older versions. */
+/** The fallback for older Node versions. */
 export function byTable(bytes: Uint8Array): number {
   let crc = 0xffffffff;
   for (let i = 0; i < bytes.length; i++) {

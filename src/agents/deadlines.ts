@@ -1,4 +1,4 @@
-// Named points in time, the earliest first: a heap with lazy removal. Setting a name again moves it.
+// Named deadlines in a min-heap with lazy removal. Setting an existing name reschedules it.
 import { heapPop, heapPush } from "../kernel/heap.ts";
 
 interface Entry {
@@ -10,7 +10,7 @@ export class Deadlines {
   readonly #current = new Map<string, Entry>();
   readonly #heap: Entry[] = [];
 
-  /** @param atMs on the clock that the caller uses throughout */
+  /** @param atMs on any clock, as long as all calls use the same one */
   set(name: string, atMs: number): void {
     const entry = { name, atMs };
     this.#current.set(name, entry);
@@ -21,13 +21,13 @@ export class Deadlines {
     this.#current.delete(name);
   }
 
-  /** The earliest, or null if there is none. */
+  /** Returns the earliest deadline, or null if there is none. */
   next(): number | null {
     this.#dropStale();
     return this.#heap[0]?.atMs ?? null;
   }
 
-  /** Takes out and returns the earliest name whose time has come. */
+  /** Removes the earliest expired deadline and returns its name. */
   take(nowMs: number): string | null {
     this.#dropStale();
     const first = this.#heap[0];

@@ -1,5 +1,5 @@
-// Looks again and again at what running containers take of the disk, and names those that take more than they were given, so
-// that one task cannot take another's space. One after the other: it costs the agent next to nothing.
+// Periodically measures the disk usage of running containers and reports those that exceed their allocation. Containers
+// are measured one at a time, to keep the load on the agent low.
 import type { Resource } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Tracer } from "../kernel/ports.ts";
@@ -14,12 +14,12 @@ export interface DiskWatchOptions {
   readonly runtime: Runtime;
   readonly clock: Clock;
   readonly tracer: Tracer;
-  /** From the end of one round to the beginning of the next. */
+  /** Pause between two rounds. */
   readonly intervalMs: number;
   readonly onExceeded: (id: ContainerId) => void;
 }
 
-/** @returns ends it */
+/** @returns a function that stops the watch */
 export function watchDisks(core: Core, options: DiskWatchOptions): () => void {
   let isOver = false;
   const round = async () => {
@@ -49,12 +49,15 @@ async function isExceeded(core: Core, container: ContainerRecord, options: DiskW
     tracer.warn("disk limit exceeded", { id: container.containerId, bytes, megabytes });
     return true;
   } catch (error) {
-    tracer.warn("disk usage not known", { id: container.containerId, error });
+    tracer.warn("failed to measure disk usage", { id: container.containerId, error });
     return false;
   }
 }
 
-/** Megabytes for a container's sandbox; 0 if nobody has said how many. Tasks of a pod share what it has: theirs are in its own. */
+/**
+ * Returns the disk allocated to a container's sandbox, in megabytes, or 0 if none is. Tasks in a pod share the pod's
+ * total, because their sandboxes are inside the pod's.
+ */
 export function diskGiven(core: Core, container: ContainerRecord): number {
   const pod = kindOf(container) === "member" ? container.parent : undefined;
   const { containerId, executor } = (pod === undefined ? undefined : core.containers.get(pod)) ?? container;
@@ -63,7 +66,7 @@ export function diskGiven(core: Core, container: ContainerRecord): number {
   return resources.filter(isOfSandbox).reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);
 }
 
-/** Persistent volumes and disks of their own are not in it. */
+/** Persistent volumes and dedicated disks do not count toward the sandbox. */
 function isOfSandbox({ name, disk }: Resource): boolean {
   return name === "disk" && disk?.persistence === undefined && disk?.source === undefined;
 }

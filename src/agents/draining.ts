@@ -1,6 +1,6 @@
-// The agent is to be emptied: none of its tasks goes on, and none is taken. What is told of their end says why: see statuses.ts. A
-// task that asks for time first says that it has to go. The order is in the records, so that it holds across a restart; the master
-// repeats it at every registration.
+// Draining: the agent kills its tasks and drops new ones, and their status updates give draining as the reason
+// (statuses.ts). A task with a handover label is announced first and killed later. The drain is checkpointed, and the
+// master repeats it at every registration.
 import type { DrainOrder } from "../contract/agent-protocol.ts";
 import { durationMs } from "../contract/durations.ts";
 import { HANDOVER_LABEL } from "../contract/handover-label.ts";
@@ -13,7 +13,7 @@ import { agentStatus } from "./statuses.ts";
 
 const MS_PER_SECOND = 1_000;
 
-/** @param order null when there is an end of that */
+/** @param config null to cancel the drain */
 export function drain(core: Core, order: DrainOrder | null): void {
   if (order === null && core.drain === null) return;
   saveDrain(core, order);
@@ -24,7 +24,7 @@ export function drain(core: Core, order: DrainOrder | null): void {
   }
 }
 
-/** When the deadline `drain:<task key>` has passed. */
+/** Called when the deadline `drain:<task key>` expires. */
 export function drainOver(core: Core, key: string): void {
   const task = core.tasks.get(key);
   if (task !== undefined && core.drain !== null) endTask(core, task, core.drain);
@@ -41,7 +41,7 @@ function empty(core: Core, task: TaskRecord, order: DrainOrder): void {
   if (task.drainsSinceMs === undefined) announce(core, task, sinceMs);
 }
 
-/** How long it may go on: with its grace it ends within the longest time that is allowed. */
+/** Returns how long the task may keep running. Handover time plus grace period must not exceed the drain's maximum. */
 function handoverMs(core: Core, task: TaskRecord, { maxGracePeriod }: DrainOrder): number {
   const label = task.info.labels?.labels?.find(({ key }) => key === HANDOVER_LABEL);
   const askedMs = Number(label?.value) * MS_PER_SECOND;
@@ -50,14 +50,17 @@ function handoverMs(core: Core, task: TaskRecord, { maxGracePeriod }: DrainOrder
   return Math.min(askedMs, durationMs(maxGracePeriod, 0) - graceMsOf(core, task));
 }
 
-/** Its newest status once more, with the reason: whoever keeps the newest one only loses nothing by it. */
+/**
+ * Repeats the task's latest status with the draining reason, so that a framework that keeps only the latest status
+ * loses nothing.
+ */
 function announce(core: Core, task: TaskRecord, sinceMs: number): void {
   task.drainsSinceMs = sinceMs;
   saveTask(core, task);
   const facts = {
     state: "TASK_RUNNING",
     reason: "REASON_AGENT_DRAINING",
-    message: "Its agent is drained",
+    message: "The agent is draining",
   } as const;
   const newest = task.updates.at(-1) ?? task.settled?.at(-1);
   enqueue(core, task, { ...newest, ...agentStatus(core, task, facts) });
@@ -73,13 +76,13 @@ function endTask(core: Core, task: TaskRecord, order: DrainOrder): void {
   killTask(core, task.frameworkId, task.taskId, boundedPolicy(core, task, order));
 }
 
-/** Null where the task's own grace is short enough. */
+/** Caps the grace period at the drain's maximum. Returns null if the task's own is short enough. */
 function boundedPolicy(core: Core, task: TaskRecord, { maxGracePeriod }: DrainOrder): KillPolicy | null {
   if (maxGracePeriod === undefined) return null;
   return graceMsOf(core, task) <= durationMs(maxGracePeriod, 0) ? null : { grace_period: maxGracePeriod };
 }
 
-/** That of an executor is not known unless its task says it. */
+/** The grace period of a custom executor's task is unknown unless the task has a kill policy. */
 function graceMsOf(core: Core, task: TaskRecord): number {
   const container = containerOf(core, task);
   const otherwiseMs = container?.executor === null ? container.graceMs : Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-// Tasks of which nothing has run and nothing will.
+// Reports a task that never ran and never will as TASK_DROPPED or TASK_LOST.
 import type { TaskStatusReason } from "../contract/types.ts";
 import { addTask, type Core, findTask, frameworkCan } from "./core.ts";
 import type { TaskRecord } from "./records.ts";

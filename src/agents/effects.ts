@@ -1,5 +1,5 @@
-// What the supervisor is told and what it wants done. Effects are carried out by the driver in their order, after the
-// records that were changed with them are durable.
+// The supervisor's inputs and effects. The driver performs effects in order, after the records that changed with them
+// are durable.
 import type { FromAgent } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, NetworkInfo } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -17,14 +17,14 @@ import type {
 } from "./runtime.ts";
 import type { VolumePlace } from "./volume-places.ts";
 
-/** Frames that are the link's own business do not get here. */
+/** Excludes the frames that MasterLink handles itself. */
 export type MasterFrame = Exclude<FromMaster, { readonly kind: "ping" | "redirect" | "revoked" }>;
 
 export type Input =
   | { readonly kind: "frame"; readonly frame: MasterFrame }
-  /** A connection to a master has been begun, and nothing more comes from the ones before it. */
+  /** A new connection to a master was opened. No more frames arrive from earlier connections. */
   | { readonly kind: "dialed"; readonly attempt: number }
-  /** A container that is about to be launched has a network of its own, with these addresses. */
+  /** A container that is about to launch has joined its own network, with these addresses. */
   | { readonly kind: "joined"; readonly id: ContainerId; readonly networks: readonly NetworkInfo[] }
   | { readonly kind: "started"; readonly id: ContainerId; readonly pid: number }
   | {
@@ -33,21 +33,21 @@ export type Input =
       readonly code: RuntimeFailureCode;
       readonly message: string;
     }
-  /** Its files are in its sandbox. */
+  /** The container's URIs have been fetched into its sandbox. */
   | { readonly kind: "fetched"; readonly id: ContainerId }
   | { readonly kind: "fetch-failed"; readonly id: ContainerId; readonly message: string }
-  /** The order to end it came before the runtime was asked. */
+  /** The container was terminated before the runtime was asked to launch it. */
   | { readonly kind: "launch-cancelled"; readonly id: ContainerId }
   | { readonly kind: "exited"; readonly exit: ContainerExit }
-  /** It takes more of the disk than it was given. */
+  /** The container uses more disk than it was allocated. */
   | { readonly kind: "disk-exceeded"; readonly id: ContainerId }
-  /** After a restart of the agent; `pid` is null if the runtime has no trace of the container. */
+  /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
   | { readonly kind: "recovered"; readonly id: ContainerId; readonly pid: number | null }
   | {
       readonly kind: "executor-call";
       readonly requestId: number;
       readonly call: ExecutorCall;
-      /** For SUBSCRIBE: the stream that the events are to go to. */
+      /** For SUBSCRIBE: the stream that receives the events. */
       readonly streamId: string | null;
     }
   | { readonly kind: "container-call"; readonly requestId: number; readonly call: ContainerCall }
@@ -55,7 +55,7 @@ export type Input =
   | { readonly kind: "volume-made"; readonly path: string }
   | { readonly kind: "volume-removed"; readonly path: string }
   | { readonly kind: "volume-failed"; readonly path: string; readonly message: string }
-  /** `fault` is null if the executor sees the volumes of the task now. */
+  /** `fault` is null if the task's volumes are now attached to the executor. */
   | { readonly kind: "volumes-attached"; readonly taskKey: string; readonly fault: string | null }
   | {
       readonly kind: "checked";
@@ -63,23 +63,23 @@ export type Input =
       readonly purpose: Purpose;
       readonly outcome: Outcome;
     }
-  /** Another agent, which is there, goes by this one's id. */
+  /** Another live agent has this agent's id. */
   | { readonly kind: "twin"; readonly reason: string }
   /** Time has passed. */
   | { readonly kind: "tick" }
-  /** End every task, then the agent. */
+  /** Kill every task, then exit. */
   | { readonly kind: "leave"; readonly reason: string };
 
 export type Effect =
   | { readonly do: "send"; readonly frame: FromAgent }
-  /** Tell the master of this connection all that the agent has. */
+  /** Register with the master on this connection, reporting all tasks and executors. */
   | { readonly do: "register"; readonly attempt: number }
   | { readonly do: "fetch"; readonly container: ContainerRecord }
-  /** Its failure is reported all the same. */
+  /** The canceled fetch still reports `fetch-failed`. */
   | { readonly do: "cancel-fetch"; readonly id: ContainerId }
   | { readonly do: "launch"; readonly container: ContainerRecord; readonly user: string | null }
   | { readonly do: "signal"; readonly id: ContainerId; readonly signal: "SIGTERM" | "SIGKILL" }
-  /** @param hasNetwork there may be a network of its own */
+  /** `hasNetwork`: the container may have its own network to tear down. */
   | { readonly do: "remove-container"; readonly id: ContainerId; readonly hasNetwork: boolean }
   | {
       readonly do: "resize";
@@ -97,9 +97,9 @@ export type Effect =
       readonly pid: number;
       readonly mounts: readonly VolumeMount[];
     }
-  /** To a running executor. */
+  /** Update the GPUs of a running executor. */
   | { readonly do: "show-gpus"; readonly spec: ContainerSpec; readonly pid: number }
-  /** Check a task. */
+  /** Run a task's check. */
   | {
       readonly do: "ask";
       readonly id: ContainerId;
@@ -115,6 +115,6 @@ export type Effect =
 export interface ExecutorReply {
   readonly status: 200 | 202 | 400 | 403 | 404 | 501 | 503;
   readonly text: string;
-  /** Of a container that was waited for. */
+  /** The container's exit information, in the response to a wait call. */
   readonly exit?: NonNullable<ContainerRecord["exit"]>;
 }

@@ -1,5 +1,5 @@
-// Brings containers to their end: kill policy and grace, executors' shutdown, deadlines. An order to end is in the
-// records, so that its deadline holds across a restart of the agent.
+// Terminates containers: kill policies, grace periods and executor shutdown. A termination is checkpointed, so that its
+// deadline survives an agent restart.
 
 import { durationMs } from "../contract/durations.ts";
 import type { KillPolicy } from "../contract/types.ts";
@@ -31,7 +31,7 @@ import { enqueue } from "./status-streams.ts";
 import { agentStatus, commandStatus } from "./statuses.ts";
 import { launchNow } from "./volumes.ts";
 
-/** A task that is unknown or over is left alone: its status says so already. */
+/** Ignores an unknown or terminal task, whose status has already been reported. */
 export function killTask(core: Core, frameworkId: string, taskId: string, policy: KillPolicy | null): void {
   const task = findTask(core, frameworkId, taskId);
   if (task === undefined || isTerminal(task.state)) return;
@@ -66,7 +66,7 @@ export function killEvent(task: TaskRecord, policy: KillPolicy | null) {
   return { type: "KILL", kill } as const;
 }
 
-/** The executor never hears of the task; if it was launched for this task alone it is not wanted any more. */
+/** The executor never receives the task. If it was launched for this task alone, it is shut down. */
 function killUndelivered(core: Core, container: ContainerRecord, task: TaskRecord): void {
   const reason = "REASON_TASK_KILLED_DURING_LAUNCH";
   const message = "Killed before delivery to the executor";
@@ -76,8 +76,8 @@ function killUndelivered(core: Core, container: ContainerRecord, task: TaskRecor
 }
 
 /**
- * Orders a container to end within the grace; a second order can only make it sooner.
- * @param by the principal that asked for it, if it was not its framework
+ * Terminates a container within the grace period. A second call can only shorten the period.
+ * @param by the requesting principal, unless the framework made the request
  */
 export function end(
   core: Core,
@@ -96,7 +96,7 @@ export function end(
   const asked = by === undefined ? {} : { by };
   container.ending = { cause, duringLaunch, sinceMs, killAtMs: sinceMs + graceMs, ...asked };
   saveContainer(core, container);
-  // One that is being launched is ended when it has started.
+  // A container that is still launching is killed once it has started.
   if (!duringLaunch) begin(core, container);
   else if (container.uris !== undefined) perform(core, { do: "cancel-fetch", id: container.containerId });
   else launchNow(core, container.containerId);
@@ -115,7 +115,7 @@ function begin(core: Core, container: ContainerRecord): void {
   askToEnd(core, container);
 }
 
-/** Says it again after a restart of the agent: the order may have been written and not sent. */
+/** Also called after an agent restart, because the termination may have been checkpointed but not signaled. */
 export function askToEnd(core: Core, container: ContainerRecord): void {
   const { ending } = container;
   if (ending === null) return;
@@ -127,7 +127,7 @@ export function askToEnd(core: Core, container: ContainerRecord): void {
   setSteadyDeadline(core, killDeadline(container), ending.killAtMs);
 }
 
-/** An executor is told and ends what it has; of a pod there is only what is in it. */
+/** An executor receives SHUTDOWN, a pod terminates its nested containers, and any other container receives SIGTERM. */
 function ask(core: Core, container: ContainerRecord, { cause, killAtMs }: Ending): void {
   const { containerId: id } = container;
   const kind = kindOf(container);
@@ -139,7 +139,7 @@ function ask(core: Core, container: ContainerRecord, { cause, killAtMs }: Ending
   }
 }
 
-/** When the grace is over, and again while the container has not ended. */
+/** Called when the grace period expires, and repeatedly until the container exits. */
 export function killNow(core: Core, container: ContainerRecord): void {
   if (container.phase !== "running") return;
   if (kindOf(container) === "pod") {
@@ -150,7 +150,7 @@ export function killNow(core: Core, container: ContainerRecord): void {
   core.deadlines.set(killDeadline(container), core.now.monotonicMs + SIGKILL_REPEAT_MS);
 }
 
-/** TASK_KILLING for frameworks that know it, for kills that were asked for. */
+/** Sends TASK_KILLING to frameworks with that capability, except when a time or disk limit caused the kill. */
 function tellKilling(core: Core, container: ContainerRecord): void {
   const { executor, ending } = container;
   if (executor !== null || ending?.cause === "completion-time" || ending?.cause === "disk-limit") return;
@@ -165,7 +165,7 @@ export function shutdownExecutor(core: Core, frameworkId: string, executorId: st
   if (container !== undefined) end(core, container, "executor-shutdown", container.graceMs);
 }
 
-/** The framework is gone: nobody waits for its updates. */
+/** The framework has been removed, so its pending updates are discarded. */
 export function shutdownFramework(core: Core, frameworkId: string): void {
   const containers = [...(core.containersOf.get(frameworkId) ?? [])];
   for (const id of containers) {
@@ -179,7 +179,10 @@ export function shutdownFramework(core: Core, frameworkId: string): void {
   }
 }
 
-/** What runs in the executor uses the task's volumes until it has ended, whoever remembers the task. */
+/**
+ * Transfers the task's volumes to the executor's container, which uses them until it exits, even after the task is
+ * forgotten.
+ */
 function leaveVolumes(core: Core, task: TaskRecord): void {
   const container = containerOf(core, task);
   if (container === undefined || task.volumes === undefined || isTerminal(task.state)) return;
@@ -187,7 +190,7 @@ function leaveVolumes(core: Core, task: TaskRecord): void {
   saveContainer(core, container);
 }
 
-/** Every task is killed; the agent ends when the last container has. */
+/** Kills every task. The agent exits after the last container has exited. */
 export function leave(core: Core, reason: string, byMaster: boolean): void {
   core.leaving ??= { reason, byMaster };
   for (const container of core.containers.values()) {

@@ -1,12 +1,12 @@
-// Whether an executor's call is well formed, checked in Mesos' order and told in its words (recorded: executor/error-*).
+// Validates executor calls in the same order and with the same messages as Mesos (recorded: executor/error-*).
 import type { ExecutorCall, TaskStatus } from "../contract/types.ts";
 
 const UUID_BYTES = 16;
-/** Byte that holds the version in its upper half (RFC 9562). */
+/** The byte whose high nibble holds the UUID version (RFC 9562). */
 const VERSION_BYTE = 6;
 const VERSION_RANDOM = 4;
 
-/** Null if nothing is wrong. */
+/** Returns the validation error, or null. */
 export function executorCallFault(call: ExecutorCall): string | null {
   switch (call.type) {
     case undefined:
@@ -38,7 +38,7 @@ function isRandomUuid(uuid: Uint8Array): boolean {
   return uuid.length === UUID_BYTES && (uuid[VERSION_BYTE] ?? 0) >> 4 === VERSION_RANDOM;
 }
 
-/** Of a SUBSCRIBE without its message; which executors may leave it out is for `executorCall`. */
+/** The error for a SUBSCRIBE without a `subscribe` field. `handleExecutorCall` decides which executors may omit it. */
 export const SUBSCRIBE_MISSING = `Failed to validate Executor::Call: ${expecting("subscribe")}`;
 
 function expecting(field: string): string {

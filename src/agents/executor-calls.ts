@@ -1,5 +1,5 @@
-// Executors' calls: subscription, updates, messages. Who may call, and in which order that is checked, is as in Mesos;
-// the form of the call has been validated at the edge.
+// Handles executor calls: subscriptions, status updates and messages. The checks and their order match Mesos. The HTTP
+// server has already validated the call's structure.
 import type { ExecutorCall, TaskStatus } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import {
@@ -26,8 +26,8 @@ import { executorStatus, hexOf } from "./statuses.ts";
 const accepted: ExecutorReply = { status: 202, text: "" };
 
 /**
- * An executor that the agent knows may leave out the message `subscribe`, as the npm package mesos-framework does: it
- * then has nothing unacknowledged. Mesos refuses that; to anybody else so do we, in its words.
+ * A known executor may omit the `subscribe` field, as the npm package mesos-framework does; it is then assumed to have
+ * nothing unacknowledged. Mesos rejects such a call. Unknown executors get Mesos' error.
  */
 export function executorCall(core: Core, call: ExecutorCall, streamId: string | null): ExecutorReply {
   const frameworkId = call.framework_id.value;
@@ -89,7 +89,7 @@ function tellSubscribed(core: Core, container: ContainerRecord): void {
   });
 }
 
-/** LAUNCH was sent but the executor does not have the task: the connection broke in between. */
+/** Drops the tasks whose LAUNCH was sent but never reached the executor because the connection broke. */
 function resolveLostDeliveries(core: Core, container: ContainerRecord, call: ExecutorCall): void {
   const known = new Set((call.subscribe?.unacknowledged_tasks ?? []).map(({ task_id }) => task_id.value));
   for (const task of tasksIn(core, container.containerId)) {
@@ -98,7 +98,7 @@ function resolveLostDeliveries(core: Core, container: ContainerRecord, call: Exe
   }
 }
 
-/** What the executor has missed: tasks, kills, the order to end. */
+/** Sends the executor the events that it missed: launches, kills or a shutdown. */
 function catchUp(core: Core, container: ContainerRecord): void {
   if (container.ending !== null) {
     askToEnd(core, container);
@@ -117,7 +117,7 @@ function tellPendingKill(core: Core, container: ContainerRecord, task: TaskRecor
   saveTask(core, task);
 }
 
-/** Every update is acknowledged once it is in the records, also one that is not wanted: it must not come again. */
+/** Acknowledges every update once it is checkpointed, even a dropped one, so that the executor does not resend it. */
 function takeUpdate(core: Core, container: ContainerRecord, status: TaskStatus): void {
   const task = findTask(core, container.frameworkId, status.task_id.value);
   if (task !== undefined && task.containerId === container.containerId) record(core, container, task, status);
@@ -130,7 +130,7 @@ function record(core: Core, container: ContainerRecord, task: TaskRecord, status
   if (task.received.includes(uuid)) return;
   task.received = [...task.received, uuid].slice(-UPDATE_UUIDS_KEPT);
   const taken = enqueue(core, task, executorStatus(core, status, container));
-  if (!taken) core.tracer.warn("executor's update dropped", { taskId: task.taskId, state: status.state });
+  if (!taken) core.tracer.warn("status update from executor dropped", { taskId: task.taskId, state: status.state });
 }
 
 export function messageToExecutor(
@@ -145,13 +145,13 @@ export function messageToExecutor(
   core.traffic.messages[isTold ? "valid" : "invalid"] += 1;
 }
 
-/** The executor may come back; its end is known by its container's. */
+/** The executor may subscribe again. It counts as terminated only when its container exits. */
 export function streamClosed(core: Core, streamId: string): void {
   const id = core.streams.get(streamId);
   if (id !== undefined) dropStream(core, id);
 }
 
-/** When the deadline `heartbeat:<id>` has passed. */
+/** Called when the deadline `heartbeat:<id>` expires. */
 export function heartbeat(core: Core, container: ContainerRecord): void {
   if (tellExecutor(core, container, { type: "HEARTBEAT" })) scheduleHeartbeat(core, container.containerId);
 }

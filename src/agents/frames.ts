@@ -1,5 +1,5 @@
-// Frames of the agent protocol as bytes, bounded. What comes from a master is checked for its form before the
-// supervisor sees it; parts in Mesos' shape are passed through, for the master has validated them.
+// Encodes and decodes agent protocol frames, with a size limit. Frames from a master are checked for their structure.
+// Embedded Mesos messages are passed through, because the master has validated them.
 import { Packr } from "msgpackr";
 import {
   AGENT_FRAME_BYTES_MAX,
@@ -27,7 +27,7 @@ function bytesOf(frame: FromAgent | ToAgent): Uint8Array {
   return new Uint8Array(packr.pack(frame));
 }
 
-/** What a master says, as the agent reads it: tasks are no longer encoded. */
+/** A decoded frame from a master, with its TaskInfos decoded too. */
 export type FromMaster = Exclude<ToAgent, RunTasks> | LaunchTasks;
 
 export interface LaunchTasks {

@@ -1,18 +1,18 @@
-// GPUs for containers: whole ones, chosen when a container is launched and held until it has ended. An executor's follow its tasks.
-// Which are held stands in the containers' records, so an agent that is started again knows.
+// Assigns whole GPUs to containers, from launch until exit. An executor's GPUs change with its tasks. Assignments are
+// checkpointed with the containers, so they survive an agent restart.
 import type { Resource, TaskInfo } from "../contract/types.ts";
 import { type Core, frameworkCan, perform, saveContainer, tasksIn } from "./core.ts";
 import { type ContainerRecord, isTerminal, kindOf } from "./records.ts";
 import type { ContainerSpec } from "./runtime.ts";
 
-export const GPUS_IN_PARTS = "gpus in parts";
+export const GPUS_IN_PARTS = "fractional gpus";
 
 export function gpusOf(resources: readonly Resource[] | undefined): number {
   const amounts = (resources ?? []).filter(({ name }) => name === "gpus");
   return amounts.reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);
 }
 
-/** What of a wish for GPUs cannot be done, in words that follow "does not support: "; null if all can. */
+/** Returns the unsupported part of a GPU request, phrased to follow "does not support: ", or null. */
 export function faultOfGpus(
   task: Pick<TaskInfo, "executor" | "resources">,
   hasImage: boolean,
@@ -25,8 +25,8 @@ export function faultOfGpus(
 }
 
 /**
- * Gives a container that is about to be launched its GPUs. One in another container has those of that one as well.
- * @returns its record as it is then
+ * Assigns GPUs to a container that is about to launch. A nested container also gets its parent's GPUs.
+ * @returns the updated record
  */
 export function holdGpus(core: Core, container: ContainerRecord): ContainerRecord {
   const shared = gpusAround(core, container);
@@ -41,7 +41,7 @@ export function holdGpus(core: Core, container: ContainerRecord): ContainerRecor
   return holding;
 }
 
-/** To be called when a task of an executor that runs has come or ended. */
+/** Call when a running executor's task is added or terminates. */
 export function followGpus(core: Core, container: ContainerRecord): void {
   const wished = wishedBy(core, container);
   const before = gpusNow(container);
@@ -58,7 +58,7 @@ export function followGpus(core: Core, container: ContainerRecord): void {
   perform(core, { do: "show-gpus", spec: specNow(core, container), pid: container.pid });
 }
 
-/** With the GPUs that it has by now. */
+/** Returns the container's spec with its current GPUs. */
 export function specNow(core: Core, container: ContainerRecord): ContainerSpec {
   const { spec } = container;
   const wished = wishedBy(core, container);
@@ -70,13 +70,13 @@ function gpusNow({ gpus, spec }: ContainerRecord): readonly string[] {
   return gpus ?? spec.gpus?.devices ?? [];
 }
 
-/** For itself and its live tasks. */
+/** Returns the number of GPUs that the executor and its live tasks request. */
 function wishedBy(core: Core, { containerId, executor }: ContainerRecord): number {
   const tasks = tasksIn(core, containerId).filter(({ state }) => !isTerminal(state));
   return tasks.reduce((sum, { info }) => sum + gpusOf(info.resources), gpusOf(executor?.resources));
 }
 
-/** A plain process sees the machine's. */
+/** Returns the parent's GPUs. A container without an image needs none, because it sees the host's devices. */
 function gpusAround(core: Core, { parent, spec }: ContainerRecord): readonly string[] {
   const around = parent === undefined || spec.image === undefined ? undefined : core.containers.get(parent);
   return around === undefined ? [] : gpusNow(around);

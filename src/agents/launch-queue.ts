@@ -1,4 +1,5 @@
-// Launches on their way to the runtime: so many at a time, sandbox and network first. What came of each is an input again.
+// The queue of launches, with limited concurrency. A launch creates the sandbox, joins the network, then calls the
+// runtime. Each result becomes a supervisor input.
 
 import type { AgentOptions } from "./agent-types.ts";
 import type { Effect, Input } from "./effects.ts";
@@ -15,26 +16,26 @@ export interface LaunchQueueOptions {
   readonly sandboxes: Sandboxes;
   readonly networks: Networks;
   readonly tokenOf?: AgentOptions["tokenOf"];
-  /** Launches that have not begun when the agent stops are not begun any more. */
+  /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
 }
 
-/** A launch that waits for others, such as a registry, and holds no place meanwhile. */
+/** A launch that has released its slot while it waits for an external service, such as a registry. */
 interface Absent {
   readonly launch: Launch;
-  /** It is not to be launched any more. */
+  /** Cancels the launch. */
   cancel(): void;
 }
 
-/** What a runtime gets to hear instead of what it waited for. */
+/** Thrown into the runtime's wait when the launch is canceled. */
 class LaunchCancelled extends Error {}
 
 export class LaunchQueue {
   readonly #options: LaunchQueueOptions;
   readonly #waiting: Launch[] = [];
   readonly #absent = new Set<Absent>();
-  /** Launches that have what they waited for, and want a place again: they go before others. */
+  /** Launches that have finished waiting and need a slot again. They have priority over new ones. */
   readonly #returning: (() => void)[] = [];
   #inFlight = 0;
 
@@ -47,12 +48,12 @@ export class LaunchQueue {
     this.#begin();
   }
 
-  /** More are to be launched than may be at one time. */
+  /** True if launches are waiting for a slot. */
   get isCrowded(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** To be called when containers may have been told to end: those that are absent wait no longer. */
+  /** Cancels the suspended launches of containers that are being terminated. Call after every batch of inputs. */
   cancelEnding(): void {
     for (const absent of this.#absent) if (!this.#isWanted(absent.launch)) absent.cancel();
   }
@@ -85,7 +86,7 @@ export class LaunchQueue {
     const { sandbox, containerId: id } = container;
     if (!this.#isWanted(launch)) return { kind: "launch-cancelled", id };
     try {
-      // What runs in a container has that one's.
+      // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined) await this.#options.sandboxes.create(sandbox, user);
       const spec = await this.#join(launch);
       if (kindOf(container) === "pod") {
@@ -107,7 +108,7 @@ export class LaunchQueue {
     }
   }
 
-  /** Only here, so that no record holds the token. */
+  /** The token is added only here, so that it is never checkpointed. */
   async #withToken(container: ContainerRecord, spec: ContainerSpec): Promise<ContainerSpec> {
     const { tokenOf } = this.#options;
     if (container.hasToken !== true || tokenOf === undefined) return spec;
@@ -118,7 +119,7 @@ export class LaunchQueue {
     return { ...spec, environment };
   }
 
-  /** Its network may be long in coming: some ask others for an address. */
+  /** Joining can be slow, because some networks get addresses from an external service. */
   async #join(launch: Launch): Promise<ContainerSpec> {
     const { spec, containerId: id } = launch.container;
     const { network } = spec;
@@ -130,13 +131,13 @@ export class LaunchQueue {
     const joined = await this.#aside(launch, () =>
       network.owner === undefined ? networks.join(id, network) : networks.find(network.owner),
     );
-    // Nobody would take it away if it were made anew.
-    if (joined === null) throw new Error("the container whose network it shares has ended");
+    // Do not recreate the network: its owner is gone, so it would never be removed.
+    if (joined === null) throw new Error("the container whose network it shares has terminated");
     this.#options.onInput({ kind: "joined", id, networks: joined.networks });
     return withNetwork(spec, joined);
   }
 
-  /** The work without a place in the queue, and then one again, whatever came of it. */
+  /** Releases the launch's slot during the work and reacquires one afterwards, even if the work fails. */
   async #aside<T>(launch: Launch, work: () => Promise<T>): Promise<T> {
     if (!this.#isWanted(launch)) throw new LaunchCancelled();
     let absent: Absent | undefined;

@@ -1,5 +1,5 @@
-// Takes tasks on: checks what they ask for, gives them a container or an executor, and has it started. Everything is in
-// the records before the runtime hears of it (invariant 5 of the design).
+// Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
+// checkpointed before the runtime is called, so that tasks survive a crash of the agent.
 import type { RunTask } from "../contract/agent-protocol.ts";
 import { durationMs } from "../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../contract/types.ts";
@@ -33,12 +33,12 @@ import { unsupportedBy } from "./unsupported.ts";
 import { attachFault, type Claim, claimVolumes, pathsOf, usesOf, withVolumes } from "./volume-claims.ts";
 import { areReady, releaseVolumes } from "./volumes.ts";
 
-/** A task that the agent has already is left alone: a new leader may say RUN again. */
+/** Ignores a task that the agent already has, because a new leader may send it again. */
 export function runTask(core: Core, frame: RunTask): void {
   const frameworkId = frame.framework.id?.value;
   const taskId = frame.task.task_id.value;
   if (frameworkId === undefined || core.agentId === null || core.leaving !== null) {
-    core.tracer.warn("run refused", { frameworkId, taskId, leaving: core.leaving });
+    core.tracer.warn("task launch rejected", { frameworkId, taskId, leaving: core.leaving });
     return;
   }
   if (findTask(core, frameworkId, taskId) !== undefined) return;
@@ -64,7 +64,7 @@ export function runTask(core: Core, frame: RunTask): void {
   else runInExecutor(core, frameworkId, withIds(frame.task, frame.task.executor, frameworkId), claim);
 }
 
-/** As so many `run` frames. */
+/** Equivalent to one `run` frame per task. */
 export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
   for (const task of tasks) runTask(core, { kind: "run", framework, task });
 }
@@ -85,7 +85,10 @@ function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: vol
   launchWithFiles(core, record);
 }
 
-/** @param group with which it came: the executor hears of it when `deliver` is called for the last of them */
+/**
+ * @param group the id of the task's group, if any. The executor receives the group once `deliver` is called for all its
+ * tasks.
+ */
 export function runInExecutor(
   core: Core,
   frameworkId: string,
@@ -120,7 +123,7 @@ export function runInExecutor(
   if (group === undefined) deliver(core, running, task);
 }
 
-/** It sees the volumes of its first task from its start on, as Mesos has it. */
+/** As in Mesos, the first task's volumes are mounted when the executor starts. */
 function startExecutor(
   core: Core,
   frameworkId: string,
@@ -150,7 +153,7 @@ function inGroup(group: string | undefined): Pick<TaskRecord, "group"> {
   return group === undefined ? {} : { group };
 }
 
-/** Hands a task to its executor; it waits for the executor's subscription if need be. */
+/** Sends a task to its executor. Does nothing until the executor has subscribed. */
 export function deliver(core: Core, container: ContainerRecord, task: TaskRecord): void {
   if (task.delivered || !core.streamOf.has(container.containerId)) return;
   if (task.attaching === true) {
@@ -174,7 +177,7 @@ function groupOf(core: Core, { containerId }: ContainerRecord, group: string): r
   return tasksIn(core, containerId).filter((task) => task.group === group && !isTerminal(task.state));
 }
 
-/** When they are made; the task is delivered when the executor sees them. */
+/** Attaches the task's volumes once they exist. The task is delivered after that. */
 function attachVolumes(core: Core, container: ContainerRecord, task: TaskRecord): void {
   const key = taskKey(task.frameworkId, task.taskId);
   releaseVolumes(core, task.volumes);
@@ -185,7 +188,7 @@ function attachVolumes(core: Core, container: ContainerRecord, task: TaskRecord)
   perform(core, { do: "attach-volumes", taskKey: key, spec: specNow(core, container), pid, mounts });
 }
 
-/** A volume has been made: tasks may have waited for it. */
+/** Called after a volume was created, to deliver the tasks that were waiting for it. */
 export function deliverWaiting(core: Core): void {
   for (const task of core.tasks.values()) {
     if (task.attaching !== true || isTerminal(task.state)) continue;
@@ -208,7 +211,7 @@ export function volumesAttached(core: Core, key: string, fault: string | null): 
   deliver(core, container, task);
 }
 
-/** A volume cannot be made: tasks that wait for it wait no longer. */
+/** Fails the tasks that are waiting for a volume that cannot be created. */
 export function failAttachments(core: Core, path: string, fault: string): void {
   for (const task of core.tasks.values()) {
     const waits = task.attaching === true && !isTerminal(task.state);
@@ -221,7 +224,7 @@ function failAttachment(core: Core, task: TaskRecord, fault: string): void {
   enqueue(core, task, agentStatus(core, task, facts));
 }
 
-/** What executors see of themselves carries the framework's id and a type (recorded: executor exchanges). */
+/** The ExecutorInfo that an executor receives includes the framework id and a type (recorded: executor exchanges). */
 function withIds(
   info: TaskInfo,
   executor: ExecutorInfo,

@@ -1,5 +1,5 @@
-// The life of a container, which is the same for all: launched, running, ended; also over a restart of the agent. Each step is
-// on record before anything follows of it. What it means for whoever waits differs by kind: kinds/.
+// The container lifecycle (launching, running, terminated), including recovery after an agent restart. Each transition
+// is checkpointed before its effects are performed. Behavior specific to a kind is in container-kinds/.
 import type { ContainerId } from "../kernel/ids.ts";
 import { answerWaits } from "./callers.ts";
 import {
@@ -33,7 +33,7 @@ export function started(core: Core, id: ContainerId, pid: number): void {
   if (exit !== undefined) exited(core, { id, ...exit });
 }
 
-/** When the deadline `complete:<id>` has passed. */
+/** Called when the deadline `complete:<id>` expires. */
 export function completionTimeReached(core: Core, container: ContainerRecord): void {
   end(core, container, "completion-time", container.graceMs);
 }
@@ -43,13 +43,13 @@ export function diskExceeded(core: Core, id: ContainerId): void {
   if (container !== undefined) end(core, container, "disk-limit", 0);
 }
 
-/** When the deadline `register:<id>` has passed. */
+/** Called when the deadline `register:<id>` expires. */
 export function subscriptionTimedOut(core: Core, container: ContainerRecord): void {
   const cause = container.subscribed ? "reregistration-timeout" : "registration-timeout";
   end(core, container, cause, 0);
 }
 
-/** Its files are there: it can be launched. */
+/** Continues the launch after the container's URIs have been fetched. */
 export function fetched(core: Core, id: ContainerId): void {
   const container = core.containers.get(id);
   if (container === undefined || container.phase !== "launching") return;
@@ -59,7 +59,7 @@ export function fetched(core: Core, id: ContainerId): void {
   else launchCancelled(core, id);
 }
 
-/** In Mesos' words, and why. */
+/** Uses Mesos' message, followed by the cause. */
 export function fetchFailed(core: Core, id: ContainerId, message: string): void {
   notLaunched(
     core,
@@ -99,13 +99,16 @@ export function exited(core: Core, exit: ContainerExit): void {
   else if (container.phase === "running") settle(core, container, endOf(container, exit));
 }
 
-/** Of one that was to end, or had too little memory, the exit status says nothing more. */
+/** An unobserved exit is reported as unknown, unless a termination or an OOM kill explains it. */
 function endOf({ ending }: ContainerRecord, exit: ContainerExit): ContainerEnd {
   const isUnknown = exit.isUnseen === true && ending === null && !exit.outOfMemory;
   return isUnknown ? { how: "vanished" } : { how: "exited", exit };
 }
 
-/** The container is over: whoever waits for it is told, what is in it ends too, the runtime may clean up. */
+/**
+ * Records the container as terminated, notifies its tasks and waiting clients, terminates its nested containers and
+ * cleans up.
+ */
 function settle(core: Core, container: ContainerRecord, how: ContainerEnd): void {
   const id = container.containerId;
   container.phase = "ended";
@@ -128,13 +131,13 @@ function settle(core: Core, container: ContainerRecord, how: ContainerEnd): void
   forgetContainerIfDone(core, id);
 }
 
-/** What the runtime has of it; its network, unless that is the machine's or another container's. */
+/** Removes the container from the runtime, and its network if it owns one. */
 function remove(core: Core, { containerId: id, spec }: ContainerRecord): void {
   const hasNetwork = spec.network !== undefined && spec.network.owner === undefined;
   perform(core, { do: "remove-container", id, hasNetwork });
 }
 
-/** What was to be launched in it is not; nobody can ask any longer for the end of what was. */
+/** Cancels or kills the nested containers, and discards their exit statuses, which can no longer be requested. */
 function endChildren(core: Core, { containerId }: ContainerRecord, how: ContainerEnd): void {
   for (const child of childrenIn(core, containerId)) {
     if (child.phase === "launching" && how.how !== "exited") settle(core, child, how);
@@ -145,7 +148,7 @@ function endChildren(core: Core, { containerId }: ContainerRecord, how: Containe
   }
 }
 
-/** A task that did not finish takes its group with it, and the last one to end the pod. */
+/** A task that did not finish successfully kills its task group. The pod terminates with its last container. */
 function leavePod(core: Core, container: ContainerRecord): void {
   const pod = container.parent === undefined ? undefined : core.containers.get(container.parent);
   if (pod === undefined || kindOf(pod) !== "pod" || pod.phase !== "running") return;
@@ -165,7 +168,10 @@ function dropExecutorIndex(core: Core, container: ContainerRecord): void {
   if (core.executors.get(key) === container.containerId) core.executors.delete(key);
 }
 
-/** After a restart of the agent. @param pid null if the runtime has no trace of the container */
+/**
+ * Called for each container after an agent restart.
+ * @param pid null if the runtime does not know the container
+ */
 export function recovered(core: Core, id: ContainerId, pid: number | null): void {
   const container = core.containers.get(id);
   if (container === undefined) return;
@@ -175,7 +181,10 @@ export function recovered(core: Core, id: ContainerId, pid: number | null): void
   else resume(core, container, pid);
 }
 
-/** Surely not begun: it is started now, and the task hears of nothing. Started: its end was missed. */
+/**
+ * Handles a container that the runtime does not know. If it certainly never started, it is launched now, invisibly to
+ * the framework. If it was running, its exit was missed.
+ */
 function lost(core: Core, container: ContainerRecord): void {
   const { ending, phase } = container;
   if (kindOf(container) === "pod") {
@@ -189,15 +198,16 @@ function lost(core: Core, container: ContainerRecord): void {
 }
 
 /**
- * The runtime has no trace of it, which it makes before anything runs; after a boot of the machine that says nothing, since
- * the trace may not have reached the disk. Whoever has asked for a session is gone.
+ * The runtime records a container before starting it, so no record means that it never started. This does not hold
+ * after a reboot, because the record may not have reached the disk. A session is never relaunched, because its client
+ * is gone.
  */
 function isSurelyNotBegun(core: Core, container: ContainerRecord): boolean {
   if (isMoved(core) || container.spec.inside !== undefined) return false;
   return container.uris !== undefined || !hasBooted(core);
 }
 
-/** It is launched when its pod is there. */
+/** A container in a pod that is still launching is launched when the pod is running. */
 function waitsForPod(core: Core, { parent }: ContainerRecord): boolean {
   const pod = parent === undefined ? undefined : core.containers.get(parent);
   return pod !== undefined && kindOf(pod) === "pod" && pod.phase === "launching";
@@ -206,7 +216,7 @@ function waitsForPod(core: Core, { parent }: ContainerRecord): boolean {
 function resume(core: Core, container: ContainerRecord, pid: number): void {
   container.pid = pid;
   rulesOf(container).resumed(core, container);
-  // Whoever held its streams is gone.
+  // A debug container's streams were lost with the previous agent process.
   if (kindOf(container) === "debug") end(core, container, "parent-gone", 0);
   askToEnd(core, container);
 }

@@ -1,5 +1,5 @@
-// How much of the machine a container may have: the requests weigh and are kept for it, `TaskInfo.limits` are bounds
-// beside them. An executor has what it and its tasks have together.
+// Computes a container's cgroup limits. Resource requests become CPU shares and reserved memory; `TaskInfo.limits`
+// become hard limits. An executor gets the sum of its own and its tasks' resources.
 import type { ExecutorInfo, Resource, TaskInfo } from "../contract/types.ts";
 import type { ContainerLimits } from "./runtime.ts";
 
@@ -16,12 +16,12 @@ export function limitsOfExecutor(
   tasks: readonly Limited[],
 ): ContainerLimits {
   const { resources = [] } = executor;
-  // What it needs for itself does not lift the bound of its tasks.
+  // An executor has no CPU limit of its own, which must not remove its tasks' limit.
   const limits = tasks.length === 0 ? {} : { limits: { cpus: { value: totalOf(resources, "cpus") } } };
   return limitsOfAll([...tasks, { resources, ...limits }]);
 }
 
-/** What bounds a pod's containers together. Of CPU and processes each has a bound of its own. */
+/** Returns the limits that a pod's containers share. CPU quota and process count are limited per container. */
 export function limitsOfPod(
   executor: Pick<ExecutorInfo, "resources">,
   tasks: readonly Limited[],
@@ -30,7 +30,7 @@ export function limitsOfPod(
   return { ...limits, cpuHard: false, pids: 0 };
 }
 
-/** Tasks of a pod may each use as much memory as there is of it, unless they say otherwise. */
+/** By default, each task in a pod may use all of the pod's memory. */
 export function sharesMemory({ container, limits }: Pick<TaskInfo, "container" | "limits">): boolean {
   return container?.linux_info?.share_cgroups !== false && limits?.mem === undefined;
 }
@@ -41,7 +41,7 @@ export function limitsInPod(task: TaskInfo, pod: ContainerLimits): ContainerLimi
   return { ...own, memoryBytes: pod.memoryBytes, softMemoryBytes: own.memoryBytes };
 }
 
-/** `Infinity` lifts a limit, for all of them together too. */
+/** A limit of `Infinity` on any part removes that limit for the total. */
 function limitsOfAll(parts: readonly Limited[]): ContainerLimits {
   const sum = (amount: (part: Limited) => number) => parts.reduce((total, part) => total + amount(part), 0);
   const cpus = sum(({ limits }) => limits?.cpus?.value ?? Number.POSITIVE_INFINITY);

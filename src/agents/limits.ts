@@ -1,112 +1,117 @@
-// Every limit and default of the agent, with its unit in its name. Those that Mesos has a flag for carry Mesos'
-// default; the host may override what `SupervisorSettings` and `LinkSettings` list.
+// The agent's limits and defaults. Each name includes its unit. Where Mesos has a flag, the value is Mesos' default.
+// The values in `AgentSettings` can be overridden.
 
-/** The master hears of a task's end after so long, also while its framework has not acknowledged earlier updates. Milliseconds. */
+/** Delay after which the master learns of a task's terminal state, even if earlier updates are still unacknowledged. */
 export const END_SAID_MS = 500;
-/** First wait before an unacknowledged status is sent again. */
+/** Initial retry interval for an unacknowledged status update. */
 export const STATUS_RETRY_MS_MIN = 10_000;
-/** Longest wait between two sendings of a status. */
+/** Maximum retry interval for a status update. */
 export const STATUS_RETRY_MS_MAX = 600_000;
-/** Updates of one task that may wait for acknowledgement; an executor that sends more is refused. */
+/** Maximum number of unacknowledged updates per task. Further non-terminal updates are dropped. */
 export const UPDATES_PENDING_MAX = 1_000;
-/** Uuids of an executor's latest updates that are remembered per task, to know a repeated one. */
+/** Number of recent update UUIDs retained per task, to detect duplicates from an executor. */
 export const UPDATE_UUIDS_KEPT = 16;
 
-/** SIGTERM to SIGKILL when neither the task nor the call says. */
+/** Default grace period between SIGTERM and SIGKILL. */
 export const KILL_GRACE_MS = 3_000;
-/** Containers in each other, as in Mesos. */
+/** Maximum nesting depth of containers, as in Mesos. */
 export const NESTED_DEPTH_MAX = 32;
-/** SHUTDOWN to SIGKILL when the ExecutorInfo does not say. */
+/** Default grace period between an executor's SHUTDOWN event and SIGKILL. */
 export const EXECUTOR_SHUTDOWN_GRACE_MS = 5_000;
-/** SIGKILL is sent again after this time while the container has not ended. */
+/** SIGKILL is repeated at this interval until the container exits. */
 export const SIGKILL_REPEAT_MS = 10_000;
 /** A launched executor that has not subscribed by then is killed. */
 export const EXECUTOR_REGISTRATION_MS_MAX = 60_000;
-/** The same after a restart of the agent: Mesos' upper bound for it. */
+/** The subscription timeout after an agent restart. This is the maximum that Mesos allows. */
 export const EXECUTOR_REREGISTRATION_MS_MAX = 15_000;
-/** HEARTBEAT on an executor's stream. */
+/** Interval between HEARTBEAT events on an executor's stream. */
 export const EXECUTOR_HEARTBEAT_MS = 1_800_000;
-/** What executors are told of how long they may live without an agent. */
+/** MESOS_RECOVERY_TIMEOUT: how long an executor may keep running without an agent. */
 export const EXECUTOR_RECOVERY_MS = 900_000;
-/** What executors are told of how long to wait at most between two subscriptions. */
+/** MESOS_SUBSCRIPTION_BACKOFF_MAX: an executor's maximum backoff between subscription attempts. */
 export const EXECUTOR_BACKOFF_MS_MAX = 2_000;
 
-/** A sandbox is removed this long after its container ended (one week, as in Mesos). */
+/** How long a sandbox is retained after its container terminates (one week, as in Mesos). */
 export const SANDBOX_KEPT_MS = 604_800_000;
-/** More ended sandboxes than this are not kept: the oldest goes first. */
+/** Maximum number of retained sandboxes. The oldest is removed first. */
 export const SANDBOXES_KEPT_MAX = 10_000;
-/** How often old sandboxes are looked for. */
+/** Interval of sandbox garbage collection. */
 export const SANDBOX_SWEEP_MS = 3_600_000;
 
-/** A persistent volume that could not be made or removed is tried again after this time, or when a task needs it. */
+/**
+ * Retry interval after a failure to create or remove a persistent volume. A task that needs the volume retries sooner.
+ */
 export const VOLUME_RETRY_MS = 30_000;
-/** A removed volume is gone through so often, one level of its folders each time, before that is given up. */
+/** Maximum number of passes to empty a removed volume. Each pass removes one directory level. */
 export const VOLUME_EMPTYING_ROUNDS_MAX = 100_000;
-/** Longest persistence id, and longest part of a role, that becomes the name of a folder. */
+/** Maximum length of a persistence id or a role component, which become directory names. */
 export const VOLUME_NAME_CHARACTERS_MAX = 255;
 
-/** A longer wait is made of several: timers of some systems cannot be set so far ahead. */
+/** Longer delays are split, because some systems cannot set timers that far ahead. */
 export const TIMER_MS_MAX = 3_600_000;
-/** Launches handed to the runtime at one time. */
+/** Maximum number of concurrent launches in the runtime. */
 export const LAUNCHES_IN_FLIGHT_MAX = 16;
-/** While more launches than that are wanted, what comes of them is gathered for so long before it is written down. Milliseconds. */
+/** While launches are queued, their results are batched for this long before they are checkpointed. */
 export const LAUNCHES_GATHERED_MS = 50;
-/** The journal of checkpoints is rewritten when it is larger than this and than four times what is live. Bytes. */
+/** The checkpoint journal is compacted when it exceeds both this size and four times the size of the live records. */
 export const CHECKPOINT_COMPACT_BYTES_MIN = 4 * 1024 * 1024;
-/** Room that the journal has on the disk before it needs it. Bytes. */
+/** Disk space that the journal preallocates. */
 export const CHECKPOINT_ROOM_BYTES = 256 * 1024;
-/** How often a write for which a full disk has no room is tried again. */
+/** Retry interval for a checkpoint write on a full disk. */
 export const FULL_DISK_RETRY_MS = 1_000;
-/** A larger checkpoint record is damage. Bytes. */
+/** A larger journal frame is treated as corrupt. */
 export const CHECKPOINT_FRAME_BYTES_MAX = 256 * 1024 * 1024;
 
-/** First wait before a master is tried again; the wait is drawn from [x, 2x), x doubles with every round. */
+/** Initial backoff before reconnecting to a master. The delay is random in [x, 2x), and x doubles with every round. */
 export const CONNECT_BACKOFF_MS_MIN = 100;
-/** Largest x of the above (Mesos has 1 min; failover is to be quick). */
+/** Maximum x of the backoff. Mesos uses one minute; a lower value makes failover faster. */
 export const CONNECT_BACKOFF_MS_MAX = 2_000;
-/** A connection on which no `registered` or `redirect` has come by then is given up. */
+/** Timeout for a `registered` or `redirect` frame on a new connection. */
 export const REGISTRATION_MS_MAX = 5_000;
 /**
- * A timer that fires so much too late says that this process was busy: what a silent master has said may be there, unread,
- * and is looked for after the same time again. Milliseconds.
+ * A timer that fires this much late means that the event loop was blocked. The master's frames may then be waiting
+ * unread, so the silence check is repeated after the same delay.
  */
 export const BUSY_MS = 100;
 /** How long an agent that has unregistered waits for the master to close the connection. */
 export const FAREWELL_MS_MAX = 1_000;
-/** Redirects followed one after the other without a wait. */
+/** Maximum number of consecutive redirects that are followed without backoff. */
 export const REDIRECTS_AT_ONCE_MAX = 3;
-/** A connection that holds more unsent bytes is given up. */
+/** A connection to a master is closed if more unsent bytes are buffered. */
 export const CONNECTION_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** HTTP connections, idle ones too, which stay open: an executor has two. Further ones get a 503. */
+/** Maximum number of HTTP connections, including idle ones; an executor uses two. Further connections get a 503. */
 export const AGENT_CONNECTIONS_MAX = 20_000;
-/** Body of one executor call. Bytes. */
+/** Maximum body size of one call. */
 export const REQUEST_BYTES_MAX = 8 * 1024 * 1024;
-/** Frameworks that have nothing on the agent any more and are still listed (Mesos: 50); who ended first goes first. */
+/** Number of completed frameworks that are listed (Mesos: 50). The oldest is removed first. */
 export const FRAMEWORKS_REMEMBERED_MAX = 50;
-/** Ended executors that are listed for each framework (Mesos: 150); a command task counts as one. */
+/** Number of completed executors that are listed per framework (Mesos: 150). A command task counts as one. */
 export const EXECUTORS_REMEMBERED_MAX = 150;
-/** Ended tasks that are listed for each executor (Mesos: 200). */
+/** Number of completed tasks that are listed per executor (Mesos: 200). */
 export const TASKS_REMEMBERED_MAX = 200;
 
-/** Containers whose use of the machine is measured at one time, when somebody asks. */
+/** Number of containers whose resource usage is measured concurrently for one request. */
 export const MEASURED_AT_ONCE_MAX = 32;
 
 /** An executor whose stream holds more unread bytes is disconnected; it may subscribe again. */
 export const STREAM_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
-/** Files of one folder that are listed, the first by name; what comes after them is left out. */
+/** Maximum number of entries in a directory listing. Entries are sorted by name, and the rest are omitted. */
 export const FILES_LISTED_MAX = 20_000;
 
-/** A file whose end is shown as it comes is read in pieces of so many bytes. */
+/** Read size for following a file. */
 export const FOLLOWED_PIECE_BYTES = 64 * 1024;
-/** How often it is looked at, should the system not say that it has changed. Milliseconds. */
+/** Polling interval for a followed file, in case no change notification arrives. */
 export const FOLLOWED_FILE_LOOK_MS = 500;
-/** Between two HEARTBEATs of a stream of a container's output. Milliseconds. */
+/** Interval between HEARTBEAT messages on a container's output stream. */
 export const PROCESS_IO_HEARTBEAT_MS = 30_000;
-/** How long the output of a session is waited for after its end, if something holds it open. Milliseconds. */
+/** How long to wait for output after a session exits, if another process holds the output open. */
 export const SESSION_OUTPUT_MS_MAX = 1_000;
-/** How long it can be asked how a session ended. Milliseconds. */
+/** How long a session's exit status stays available. */
 export const SESSION_KEPT_MS = 10_000;
 
-/** After a task with secrets is forgotten, the journal is rewritten without it this much later, and no more often. Milliseconds. */
+/**
+ * Delay before the journal is compacted to erase a removed task's secrets. Also the minimum interval between such
+ * compactions.
+ */
 export const SECRETS_PURGE_MS = 10_000;

@@ -1,5 +1,5 @@
-// The agent's connection to the leading master: finds it among the configured ones, registers, notices its silence,
-// and tries again soon when it is gone. One connection counts at a time; what an older one says is ignored.
+// The agent's connection to the leading master: finds the leader, registers, detects timeouts and reconnects with
+// backoff. Only the latest connection is used; frames from older ones are ignored.
 import type { FromAgent, RegisterAgent, StatusReport } from "../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
 import type { Clock, Connection, Network, Random, Timer, Tracer } from "../kernel/ports.ts";
@@ -17,7 +17,10 @@ import {
   REGISTRATION_MS_MAX,
 } from "./limits.ts";
 
-/** How masters that know no `refused` say it; they end an agent's tasks with other words. */
+/**
+ * Older masters have no `refused` flag and reject a registration with a `shutdown` frame that has one of these
+ * messages.
+ */
 const REFUSED_BY_TEXT = /^Agent \S+ came back with |^The cluster (has \d+ agents|cannot count)/;
 
 export interface MasterLinkOptions {
@@ -29,19 +32,25 @@ export interface MasterLinkOptions {
   readonly random: Random;
   readonly tracer: Tracer;
   readonly backoffMsMax?: number;
-  /** At every connection: `register` is to be called with this attempt, after all that older ones brought is done. */
+  /**
+   * Called for every new connection. Call `register` with this attempt once all frames from older connections are
+   * handled.
+   */
   readonly onDialed: (attempt: number) => void;
   readonly onFrame: (frame: MasterFrame) => void;
-  /** Ids of certificates that hold no more. */
+  /** Called with the ids of revoked certificates. */
   readonly onRevoked: (certificates: readonly string[]) => void;
-  /** The master does not take the agent as it is set up; the link has stopped. Not after a first registration. */
+  /**
+   * The master rejected the agent's configuration, and the link has stopped. Never called after a successful
+   * registration.
+   */
   readonly onRefused: (reason: string) => void;
-  /** Another agent, which is there, goes by the id. The link goes on trying. */
+  /** Another live agent has the same id. The link keeps retrying. */
   readonly onTwin: (reason: string) => void;
 }
 
 export interface MasterLinkStatus {
-  /** Of the connection that stands or is tried; null while waiting. */
+  /** The address of the current connection or attempt; null during backoff. */
   readonly master: string | null;
   readonly registered: boolean;
 }
@@ -49,7 +58,7 @@ export interface MasterLinkStatus {
 export class MasterLink {
   readonly #options: MasterLinkOptions;
   #connection: Connection | null = null;
-  /** Grows with every connection made or given up: what belongs to an older one is ignored. */
+  /** Incremented whenever a connection is opened or closed, so that callbacks from older connections can be ignored. */
   #attempt = 0;
   #address: string | null = null;
   #registered = false;
@@ -59,9 +68,9 @@ export class MasterLink {
   #redirects = 0;
   /** Since the last registration. */
   #failures = 0;
-  /** Updates that the master takes in one frame. */
+  /** Maximum number of status updates that the master accepts in one frame. */
   #statusesMax = 1;
-  /** Updates of this turn, which leave together. */
+  /** Status updates from this event-loop tick, which are sent in one frame. */
   #statuses: StatusReport[] = [];
   #silenceMsMax = REGISTRATION_MS_MAX;
   #lastFrameMs = 0;
@@ -88,12 +97,12 @@ export class MasterLink {
     return { master: this.#address, registered: this.#registered };
   }
 
-  /** The first frame of the connection; dropped if that has been given up. */
+  /** Sends a connection's first frame, unless the connection has been closed since. */
   register(attempt: number, frame: RegisterAgent): void {
     if (attempt === this.#attempt) this.#write(frame);
   }
 
-  /** Dropped unless registered: what matters is said again after the next registration. */
+  /** Drops the frame unless registered. Important frames are resent after the next registration. */
   send(frame: FromAgent): void {
     if (!this.#registered) return;
     if (frame.kind === "status" && this.#statusesMax > 1) this.#gather(frame);
@@ -103,7 +112,10 @@ export class MasterLink {
     }
   }
 
-  /** Unregisters for good; resolves when the master has closed the connection, or soon. Then `stop` is to be called. */
+  /**
+   * Unregisters permanently. Resolves when the master closes the connection, or after a short timeout. Call `stop`
+   * afterwards.
+   */
   farewell(): Promise<void> {
     this.#stopped = true;
     if (!this.#registered) return Promise.resolve();
@@ -136,7 +148,7 @@ export class MasterLink {
         if (attempt === this.#attempt) this.#lost(reason);
       },
     });
-    // Closed before `dial` returned.
+    // The connection closed before `dial` returned.
     if (attempt !== this.#attempt) return;
     this.#connection = connection;
     this.#options.onDialed(attempt);
@@ -149,7 +161,7 @@ export class MasterLink {
     if (this.#statuses.length >= this.#statusesMax) this.#writeStatuses();
   }
 
-  /** One is a frame of its own, and so is each if together they are too large. */
+  /** Sends one frame per update if there is only one, or if the batch is too large. */
   #writeStatuses(): void {
     const statuses = this.#statuses;
     if (statuses.length === 0) return;
@@ -172,7 +184,7 @@ export class MasterLink {
       return;
     }
     if (connection.bufferedBytes() > CONNECTION_BUFFERED_BYTES_MAX) {
-      this.#lost("the master does not read");
+      this.#lost("the master is not reading from the connection");
       return;
     }
     connection.send(packed.value);
@@ -219,16 +231,19 @@ export class MasterLink {
     this.#watchSilence();
   }
 
-  /** An agent that was taken as it is before goes on trying: then it is the cluster that has changed. */
+  /**
+   * An agent that has registered before keeps retrying: its configuration is unchanged, so the cluster must have
+   * changed.
+   */
   #onNotAdmitted(reason: string, refused: boolean): void {
-    this.#options.tracer.warn("the master does not take this agent", { master: this.#address, reason });
+    this.#options.tracer.warn("the master rejected this agent", { master: this.#address, reason });
     if (refused && !this.#wasRegistered) {
       this.stop();
       this.#options.onRefused(reason);
     } else this.#lost(reason);
   }
 
-  /** At once, but not in circles: masters that are between two leaders may point at each other. */
+  /** Follows a redirect immediately, up to a limit: during an election, masters may redirect to each other. */
   #follow(leader: string | null): void {
     this.#redirects++;
     if (leader === null || this.#redirects > REDIRECTS_AT_ONCE_MAX) {
@@ -239,7 +254,7 @@ export class MasterLink {
     this.#dial(leader);
   }
 
-  /** @param dueMs when this was to happen */
+  /** @param dueMs when the timer was due to fire */
   #watchSilence(dueMs = Number.POSITIVE_INFINITY): void {
     this.#watch?.cancel();
     if (this.#connection === null) return;
@@ -262,7 +277,10 @@ export class MasterLink {
     this.#retry = this.#options.clock.after(waitMs, () => this.#dialNext());
   }
 
-  /** Doubles with every round through the masters, not with every master: after a failover all are asked soon. */
+  /**
+   * The backoff doubles per round through all masters, not per master, so that every master is tried soon after a
+   * failover.
+   */
   #nextWaitMs(): number {
     const round = Math.floor(this.#failures++ / this.#options.masters.length);
     const msMax = this.#options.backoffMsMax ?? CONNECT_BACKOFF_MS_MAX;

@@ -1,4 +1,4 @@
-// New records of tasks and containers, as they are before anything of them runs.
+// Creates the initial records of tasks and containers.
 import type { CommandInfo, ExecutorInfo, TaskInfo, TaskStatusReason } from "../contract/types.ts";
 import { present } from "../kernel/assert.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -11,7 +11,7 @@ import { sandboxPath } from "./sandbox-layout.ts";
 import { enqueue } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
 
-/** A task that cannot be taken on as it is. */
+/** Rejects an invalid task with TASK_ERROR. */
 export function refuse(
   core: Core,
   frameworkId: string,
@@ -37,7 +37,7 @@ export function filesOf({ uris = [] }: CommandInfo = {}): Pick<ContainerRecord, 
 }
 
 export function place(core: Core, frameworkId: string, executorId: string): Placement {
-  const agentId = present(core.agentId ?? undefined, "a task came before the registration");
+  const agentId = present(core.agentId ?? undefined, "received a task before registration");
   const framework = present(core.frameworks.get(frameworkId), "framework not saved", { frameworkId });
   const containerId = asContainerId(uuidFrom(core.random));
   const sandbox = sandboxPath(agentId, frameworkId, executorId, containerId);

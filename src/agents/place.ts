@@ -1,19 +1,19 @@
-// Which machine the agent's id was given on: a work folder may have been moved to another one, or copied.
+// Tracks the machine on which the agent registered, to detect a reboot or a work directory that was moved or copied.
 import type { Core } from "./core.ts";
 import { PLACE_KEY } from "./records.ts";
 
-/** A container with the agent in it may have a new machine id each time, on a kernel that is still the same. */
+/** Both ids must differ: a containerized agent may get a new machine id at each start on the same running kernel. */
 export function isMoved({ place, settings }: Core): boolean {
   if (place === null || place.machineId === null || settings.place.machineId === null) return false;
   return place.machineId !== settings.place.machineId && place.bootId !== settings.place.bootId;
 }
 
-/** Since an agent of this work folder was last taken by a master. */
+/** Whether the machine has rebooted since the last registration with this work directory. */
 export function hasBooted({ place, settings }: Core): boolean {
   return place !== null && place.bootId !== settings.place.bootId;
 }
 
-/** The master has taken the agent where it is. */
+/** Records the current machine after a successful registration. */
 export function savePlace(core: Core): void {
   const { machineId, bootId } = core.settings.place;
   if (core.place?.machineId === machineId && core.place.bootId === bootId) return;

@@ -1,5 +1,5 @@
-// Task groups: all of a group's tasks are taken on or none. An executor of type DEFAULT is a pod, in which the agent runs each task
-// in a container of its own; a custom one is handed the group.
+// Launches task groups atomically. An executor of type DEFAULT becomes a pod, in which the agent runs each task in its
+// own container. A custom executor receives the whole group.
 import type { RunGroup } from "../contract/agent-protocol.ts";
 import { durationMs } from "../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../contract/types.ts";
@@ -28,12 +28,12 @@ interface Group {
   readonly tasks: readonly TaskInfo[];
 }
 
-/** A group that the agent has already is left alone: a new leader may say it again. */
+/** Ignores a group that the agent already has, because a new leader may send it again. */
 export function runGroup(core: Core, frame: RunGroup): void {
   const { framework, executor, joinsExecutor, tasks, secretError } = frame;
   const frameworkId = framework.id?.value;
   if (frameworkId === undefined || core.agentId === null || core.leaving !== null) {
-    core.tracer.warn("group refused", { frameworkId, leaving: core.leaving });
+    core.tracer.warn("task group launch rejected", { frameworkId, leaving: core.leaving });
     return;
   }
   if (tasks.some(({ task_id }) => findTask(core, frameworkId, task_id.value) !== undefined)) return;
@@ -57,7 +57,10 @@ function refuseAll(core: Core, { frameworkId, tasks }: Group, message: string): 
   for (const task of tasks) refuse(core, frameworkId, task, message, "REASON_TASK_GROUP_INVALID");
 }
 
-/** What its volumes are is found task by task; one that cannot have them is told so, and the executor decides on its group. */
+/**
+ * Volumes are attached per task. A task whose volumes cannot be attached fails alone, and the executor decides about
+ * the rest of the group.
+ */
 function runInCustomExecutor(core: Core, group: Group): void {
   const { frameworkId, tasks } = group;
   const unsupported = tasks.flatMap((task) => unsupportedBy(task, core.settings.runtime));
@@ -80,7 +83,7 @@ function runInCustomExecutor(core: Core, group: Group): void {
   }
 }
 
-/** Null if one of those that ask cannot have its volumes: then none of the tasks is taken on. */
+/** Returns null, after rejecting or dropping the whole group, if any task's volumes are unavailable. */
 function claimAll(
   core: Core,
   group: Group,
@@ -135,7 +138,7 @@ function liveTasksIn(core: Core, pod: ContainerRecord | undefined): readonly Tas
   return tasks.filter(({ state }) => !isTerminal(state)).map(({ info }) => info);
 }
 
-/** Those of a pod that does not run yet are launched when it does. */
+/** If the pod is not running yet, its members are launched when it is. */
 function launchMembers(
   core: Core,
   { frameworkId, tasks }: Group,
@@ -155,7 +158,7 @@ function launchMembers(
   else if (pod.phase === "running") for (const member of members) launchWithFiles(core, member);
 }
 
-/** Null if it cannot have its volumes; then its tasks have been told. */
+/** Returns null, after rejecting or dropping the group, if the pod's volumes are unavailable. */
 function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRecord | null {
   const { frameworkId, executor } = group;
   const claims = claimAll(core, group, [{ task_id: executor.executor_id, executor }]);

@@ -1,4 +1,5 @@
-// What the agent needs of the machine beyond the kernel's ports and the Runtime: folders for its tasks and their data.
+// The interfaces through which the agent uses the machine, besides Runtime and the kernel module's: sandboxes, volumes,
+// fetcher, probes, DNS and networks.
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Outcome } from "./checks/outcome.ts";
@@ -6,79 +7,85 @@ import type { ServerQuestion } from "./checks/question.ts";
 import type { JoinedNetwork, NetworkWishes } from "./networks/types.ts";
 import type { VolumePlace } from "./volume-places.ts";
 
-/** Sandboxes on the host's file system. Paths are those of `sandbox-layout`, relative to the agent's work folder. */
+/** Sandboxes on the host's file system. Paths are relative to the work directory; see sandboxes/layout.ts. */
 export interface Sandboxes {
   /**
-   * Creates the folder with its parents, gives it to the user and points the `latest` link beside it to it. Resolves to
-   * its absolute path. Rejects with a text for the framework (unknown user, disk full). Idempotent.
+   * Creates the directory and its parents, makes the user its owner and points the `latest` symlink at it. Resolves to
+   * the absolute path. Rejects with a message for the framework (unknown user, disk full). Idempotent.
    */
   create(relativePath: string, user: string | null): Promise<string>;
-  /** Absolute path of a sandbox, whether or not it is there. */
+  /** Returns a sandbox's absolute path, whether or not it exists. */
   absolute(relativePath: string): string;
-  /** No error if it is not there. */
+  /** Succeeds if the sandbox does not exist. */
   remove(relativePath: string): Promise<void>;
 }
 
-/** Directories of persistent volumes. Both operations may be repeated, and are durable when they resolve. */
+/** The directories of persistent volumes. Both operations are idempotent, and durable when they resolve. */
 export interface Volumes {
   absolute(path: string): string;
-  /** Leaves what is there. Rejects with a text for the framework (disk full, disk not mounted). */
+  /** Keeps existing contents. Rejects with a message for the framework (disk full, disk not mounted). */
   make(place: VolumePlace): Promise<void>;
-  /** With all that is in it, whatever a task has left there; nothing outside of it is touched. */
+  /** Removes the volume and all its contents. Never touches anything outside it, whatever a task left inside. */
   remove(place: VolumePlace): Promise<void>;
 }
 
 export interface FetchOrder {
-  /** Absolute path of an empty sandbox that belongs to the agent's own user. */
+  /** Absolute path of an empty sandbox that the agent's user owns. */
   readonly sandbox: string;
-  /** With whose rights files of the agent are read, and whom all is given to; null for the agent's own. */
+  /** The user who reads local files and owns the fetched ones; null for the agent's user. */
   readonly user: string | null;
   readonly uris: readonly CommandInfoURI[];
 }
 
-/** Files that a command needs before it starts. */
+/** Fetches the files that a command needs before it starts. */
 export interface Fetcher {
   /**
-   * Resolves when all are in the sandbox. Rejects with a text for the framework, without secrets; then nothing is left of
-   * them but what `stderr` in the sandbox says.
+   * Resolves when all files are in the sandbox. On failure, leaves only the sandbox's `stderr` and rejects with a
+   * message for the framework that contains no secrets.
    */
   fetch(order: FetchOrder, signal: AbortSignal): Promise<void>;
 }
 
-/** Asks servers of tasks how they are: each at one address. */
+/** Runs HTTP and TCP probes against tasks. */
 export interface Probes {
   /**
-   * Of HTTP the status counts; redirects are not followed, nor are certificates verified. Rejects if there is no answer that can
-   * be read.
+   * An HTTP probe reports the status code. It does not follow redirects or verify certificates. Rejects if there is no
+   * valid response.
    */
   ask(question: ServerQuestion, signal: AbortSignal): Promise<Outcome>;
-  /** The same in another network. @param namespace absolute path that opens it */
+  /**
+   * Runs the probe in another network namespace.
+   * @param namespace absolute path of the namespace file
+   */
   askInside(namespace: string, question: ServerQuestion, timeoutMs: number): Promise<Outcome>;
 }
 
-/** Answers for the names of tasks, for containers with a network of their own. */
+/** DNS servers that resolve task names for containers with their own network. */
 export interface NameServers {
   /**
-   * Sees to it that there are servers for a container that these gateways lead out of. @returns their addresses, the best
-   * first; none if nobody knows these names or can be reached
+   * Ensures that DNS is served for a container behind these gateways.
+   * @returns the server addresses in order of preference; empty if the cluster has no DNS or no server is reachable
    */
   serve(gateways: readonly string[]): Promise<readonly string[]>;
-  /** Goes on to answer at these gateways: an earlier process of the agent has told its containers to ask there. */
+  /** Resumes serving DNS on these gateways, which containers from an earlier agent process are configured to use. */
   resume(gateways: readonly string[]): Promise<void>;
 }
 
-/** Networks of containers that do not have the machine's own. Several containers may share one, by its owner. */
+/**
+ * Container networks other than the host network. Several containers can share a network, which is identified by its
+ * owner.
+ */
 export interface Networks {
   /**
-   * Makes the owner's network, or gives the one that is there. Rejects with a text for the framework; then nothing is left
-   * of it.
+   * Creates the owner's network, or returns the existing one. On failure, cleans up and rejects with a message for the
+   * framework.
    */
   join(owner: ContainerId, wishes: NetworkWishes): Promise<JoinedNetwork>;
-  /** What `join` has given; null if there is none. */
+  /** Returns the result of an earlier `join`, or null. */
   find(owner: ContainerId): Promise<JoinedNetwork | null>;
-  /** Takes all of it away, however far it got. No error if there is none. */
+  /** Tears down the network, even a partially created one. Succeeds if it does not exist. */
   leave(owner: ContainerId): Promise<void>;
-  /** All that may have something to take away. */
+  /** Lists the owners that may have network state to tear down. */
   owners(): Promise<readonly ContainerId[]>;
   /** Path of the resolv.conf for a container on the host's network; null for the host's own file. */
   hostResolvConf?(): Promise<string | null>;

@@ -1,5 +1,6 @@
-// What the agent knows, as it is checkpointed: one record per framework, container, task and kept sandbox, under a key.
-// The supervisor changes records in place and marks their keys; the driver writes them before anything follows of it.
+// The agent's checkpoint records: one per framework, container, task, volume and retained sandbox. The supervisor
+// changes records in place and marks their keys; the driver writes them before it performs any effect. Property names
+// are part of the disk format.
 import type { DrainOrder } from "../contract/agent-protocol.ts";
 import type {
   CommandInfoURI,
@@ -20,46 +21,46 @@ export { isTerminal } from "../kernel/task-states.ts";
 
 import type { ContainerLimits, ContainerSpec, RuntimeFailureCode, VolumeMount } from "./runtime.ts";
 
-/** Grows when records change so that an older agent could not read them. */
+/** Incremented when records change in a way that older agents cannot read. */
 export const CHECKPOINT_FORMAT = 1;
 
 export interface AgentRecord {
   readonly format: number;
-  /** As given by the master; null before the first registration. */
+  /** Assigned by the master; null before the first registration. */
   readonly agentId: string | null;
-  /** While the agent drains. */
+  /** Set while the agent is draining. */
   readonly drain?: DrainOrder;
 }
 
 export interface TaskRecord {
   readonly frameworkId: string;
   readonly taskId: string;
-  /** Null for a task that was refused before it got a container. */
+  /** Null for a task that was rejected before it got a container. */
   readonly containerId: ContainerId | null;
   readonly info: TaskInfo;
-  /** With which it came to its executor, which hears of all of them at once. */
+  /** The id of the task's group. A custom executor receives all tasks of a group at once. */
   readonly group?: string;
-  /** Paths of the records of the volumes that it uses in an executor; a command task's are its container's. */
+  /** Paths of the volumes that an executor's task uses. A command task's volumes are recorded on its container. */
   readonly volumes?: readonly string[];
-  /** How the executor sees them. */
+  /** How those volumes are mounted in the executor's container. */
   readonly mounts?: readonly VolumeMount[];
-  /** The executor, which ran already, is yet to be shown them, or the task's GPUs; until then it does not hear of the task. */
+  /** The task's volumes or GPUs are not yet attached to the running executor, so the task is not delivered yet. */
   attaching?: boolean;
-  /** The newest state, sent or not; TASK_STAGING until there is one. */
+  /** The latest state, whether or not it has been sent. Initially TASK_STAGING. */
   state: TaskState;
   /** Not yet acknowledged, oldest first; the first is the one in flight. */
   updates: TaskStatus[];
-  /** Those that were acknowledged, for lists of tasks; see withStatus. None if left out. */
+  /** Acknowledged updates, retained for task listings; see withStatus. */
   settled?: readonly TaskStatus[];
-  /** Hexadecimal uuids of an executor's latest updates. */
+  /** Hexadecimal UUIDs of the executor's latest updates, to detect duplicates. */
   received: string[];
   /** Custom executors: LAUNCH was sent, or is about to be. */
   delivered: boolean;
-  /** Custom executors: a KILL that is to be told to the executor when it subscribes. */
+  /** Custom executors: a pending KILL, sent when the executor subscribes. */
   kill: { readonly policy: KillPolicy | null } | null;
-  /** Steady clock: since when its framework knows that the agent is drained, and it goes on for a while. */
+  /** When the drain was announced to the framework and the handover period started, on the steady clock. */
   drainsSinceMs?: number;
-  /** What its checks have come to; left out if the agent makes none. */
+  /** Absent if the agent runs no checks for the task. */
   checks?: TaskChecks;
 }
 
@@ -79,76 +80,79 @@ export type EndCause =
   | "registration-timeout"
   | "reregistration-timeout";
 
-/** A container that is to end. */
+/** A requested termination of a container. */
 export interface Ending {
   readonly cause: EndCause;
-  /** Nothing of it ran when the order came. */
+  /** The termination was requested before the container started. */
   readonly duringLaunch: boolean;
-  /** Wall clock. */
+  /** When the termination was requested, on the steady clock. */
   readonly sinceMs: number;
-  /** Wall clock: SIGKILL. Can only become earlier. */
+  /** When SIGKILL is sent, on the steady clock. Can only move earlier. */
   killAtMs: number;
-  /** The principal that asked for it, if it was not its framework. */
+  /** The requesting principal, unless the framework made the request. */
   readonly by?: string;
 }
 
 /**
- * What a container is for. `command`: a task without executor. `executor`: a framework's own. `pod`: what the tasks of an
- * executor of type DEFAULT share, their sandbox, network and limits; no process runs in it itself. `member`: a task in a pod.
- * `nested`: launched in another one by an executor or an operator. `debug`: a session or a check in another one, of which it
- * shares everything. `standalone`: launched by an operator, outside of any offer.
+ * - `command`: a task without an executor.
+ * - `executor`: a custom executor.
+ * - `pod`: the sandbox, network and limits that the tasks of a DEFAULT executor share. It has no process.
+ * - `member`: a task in a pod.
+ * - `nested`: launched inside another container by an executor or an operator.
+ * - `debug`: a session or a check, which shares everything with its parent.
+ * - `standalone`: launched by an operator, without an offer.
  */
 export type ContainerKind = "command" | "executor" | "pod" | "member" | "nested" | "debug" | "standalone";
 
 export interface ContainerRecord {
   readonly containerId: ContainerId;
-  /** Left out by older agents, which had commands and executors only: see `kindOf`. */
+  /** Absent in records of older agents, which had only commands and executors: see `kindOf`. */
   readonly kind?: ContainerKind;
-  /** The container that it is in; it ends with that one. */
+  /** A nested container terminates with its parent. */
   readonly parent?: ContainerId;
-  /** What its callers name it, where that is not the containerId. Unique in its parent. */
+  /** The name that API clients use, if it differs from containerId. Unique within the parent. */
   readonly name?: string;
-  /** Of a task in a pod: the group that it came with, which fails as a whole. */
+  /** For a task in a pod: the id of its task group, which fails as a whole. */
   readonly group?: string;
-  /** Empty for a standalone one. */
+  /** Empty for a standalone container. */
   readonly frameworkId: string;
-  /** Equal to the task id for a command task; empty for a standalone one. */
+  /** The task id for a command task; empty for a standalone container. */
   readonly executorId: string;
-  /** Of executors and pods; else null. */
+  /** Null except for executors and pods. */
   readonly executor: ExecutorInfo | null;
-  /** Path of the sandbox below the work folder. */
+  /** Sandbox path, relative to the work directory. */
   readonly sandbox: string;
   readonly spec: ContainerSpec;
-  /** Its limits since they were changed; until then those of `spec`. */
+  /** The current limits after a resize. If absent, those in `spec` apply. */
   limits?: ContainerLimits;
-  /** Names of its GPUs since they were changed; until then those of `spec`. */
+  /** The current GPUs after a change. If absent, those in `spec` apply. */
   gpus?: readonly string[];
-  /** Paths of the records of the persistent volumes that it uses; left out if there are none. */
+  /** Paths of the persistent volumes that the container uses, if any. */
   volumes?: readonly string[];
-  /** Files that are yet to be brought into its sandbox; left out once they are there. */
+  /** URIs that remain to be fetched. Removed when the fetch completes. */
   uris?: readonly CommandInfoURI[];
-  /** Those that it has of its own, with its addresses there; left out on the machine's. */
+  /** The container's own networks and addresses. Absent on the host network. */
   networks?: readonly NetworkInfo[];
-  /** Its executor was given a token by which it shows who it is. */
+  /** The executor was issued an authentication token. */
   readonly hasToken?: true;
-  /** SIGTERM to SIGKILL, or SHUTDOWN to SIGKILL. */
+  /** Grace period from SIGTERM, or from an executor's SHUTDOWN event, to SIGKILL. */
   readonly graceMs: number;
   phase: ContainerPhase;
-  /** 0 until it runs. */
+  /** 0 until the container is running. */
   pid: number;
-  /** Its executor has subscribed at least once. */
+  /** The executor has subscribed at least once. */
   subscribed: boolean;
   ending: Ending | null;
-  /** Wall clock; null when the task may run for ever. */
+  /** The `max_completion_time` deadline, on the steady clock; null if there is none. */
   completeByMs: number | null;
-  /** Nobody will ask how it ended: it was removed while it ran, or is to go with its end. */
+  /** The exit status is not retained, because the container was removed while running or is ephemeral. */
   isForgotten?: true;
-  /** Not on disk: it ends with the agent, and the runtime knows what is left of it. */
+  /** Ephemeral: the record is not checkpointed. After an agent restart, the container is cleaned up as an orphan. */
   readonly isPassing?: true;
-  /** How one ended that somebody may still ask for. */
+  /** Exit information, retained while a client may still wait for it. */
   exit?: {
     readonly waitStatus: number | null;
-    /** Why it was not launched. */
+    /** Why the launch failed. */
     readonly failure?: RuntimeFailureCode;
     readonly reason?: TaskStatusReason;
     readonly message?: string;
@@ -159,49 +163,55 @@ export function kindOf({ kind, executor }: ContainerRecord): ContainerKind {
   return kind ?? (executor === null ? "command" : "executor");
 }
 
-/** The sandbox of a container that has ended. */
+/** The retained sandbox of a terminated container. */
 export interface SandboxRecord {
   readonly path: string;
-  /** Wall clock. */
+  /** When the container terminated, on the steady clock. */
   readonly endedMs: number;
 }
 
-/** Which of the volumes that ever had a role and id on this agent. */
+/** Identifies one volume among all that have had the same role and id on this agent. */
 export interface VolumeIdentity {
   readonly role: string;
   readonly id: string;
   readonly since: number;
 }
 
-/** The directory of a persistent volume: there is one record for each. */
+/** The directory of a persistent volume. */
 export interface VolumeRecord {
-  /** Absolute, or below the work folder. */
+  /** Absolute, or relative to the work directory. */
   readonly path: string;
-  /** A whole disk: the directory itself stays. */
+  /** The volume is a MOUNT disk: removing it empties the directory but keeps it. */
   readonly mounted: boolean;
   identity: VolumeIdentity;
-  /** `kept`: of a cluster that knows nothing of it any more; its data go when another volume is made there. */
+  /**
+   * `kept`: the cluster no longer knows the volume. Its data is retained until another volume is created at the same
+   * path.
+   */
   phase: "making" | "ready" | "removing" | "kept";
-  /** Kept since the cluster knows the agent by another registration: the one by which it knew the volume. */
+  /** For a volume retained after the agent's registration changed: the registration under which the cluster knew it. */
   knownBy?: string;
-  /** While removing: what is to be made there afterwards. */
+  /** While removing: the volume to create at the same path afterwards. */
   next: VolumeIdentity | null;
 }
 
-/** By which of the agent's registrations its volumes are known. */
+/** The agent registration under which the cluster knows the volumes. */
 export interface RegistrationRecord {
   readonly registration: string;
 }
 
-/** A machine, as far as it can be told from others; null where it does not say. */
+/** Identifies a machine and its current boot. A field is null if the machine does not provide it. */
 export interface PlaceRecord {
-  /** Stays through its starts. */
+  /** Stable across reboots. */
   readonly machineId: string | null;
-  /** Differs after each. */
+  /** Changes at every reboot. */
   readonly bootId: string | null;
 }
 
-/** What is over and still shown. Their numbers grow; a task comes before the executor that it was in. */
+/**
+ * A completed task, executor or framework that is still listed. Records are numbered in order; a task precedes its
+ * executor.
+ */
 export type PastRecord =
   | { readonly kind: "task"; readonly containerId: ContainerId; readonly task: Task }
   | { readonly kind: "executor"; readonly frameworkId: string; readonly executor: PastExecutorFacts }
@@ -210,7 +220,7 @@ export type PastRecord =
 export interface PastExecutorFacts {
   readonly containerId: ContainerId;
   readonly info: ExecutorInfo;
-  /** Path of its sandbox below the work folder. */
+  /** Sandbox path, relative to the work directory. */
   readonly sandbox: string;
 }
 
@@ -231,7 +241,7 @@ export const PLACE_KEY = "place";
 export const volumeKey = (path: string): string => `volume/${path}`;
 export const frameworkKey = (frameworkId: string): string => `framework/${frameworkId}`;
 export const containerKey = (containerId: string): string => `container/${containerId}`;
-/** Ids hold no slash. */
+/** Ids cannot contain a slash. */
 export const taskKey = (frameworkId: string, taskId: string): string => `task/${frameworkId}/${taskId}`;
 export const pastKey = (number: number): string => `past/${number}`;
 export const sandboxKey = (path: string): string => `sandbox/${path}`;

@@ -1,4 +1,4 @@
-// The container of an executor, and a pod, are as large as what runs in them: their limits follow the tasks as these come and go.
+// Resizes the containers of executors and pods as their tasks are added and terminate.
 import { type Core, childrenIn, perform, saveContainer, tasksIn } from "./core.ts";
 import { followGpus } from "./gpus.ts";
 import { limitsOfExecutor, limitsOfPod, sharesMemory } from "./limits-of-tasks.ts";
@@ -6,7 +6,7 @@ import { type ContainerRecord, isTerminal, kindOf } from "./records.ts";
 import type { ContainerLimits } from "./runtime.ts";
 import { tasksWithin } from "./views/facts.ts";
 
-/** To be called when a task has come or ended, and when the container that it is in has begun to run. */
+/** Call when a task is added or terminates, and when its container starts running. */
 export function resizeExecutor(core: Core, container: ContainerRecord): void {
   const pod = podOf(core, container);
   if (pod !== undefined) resizePod(core, pod);
@@ -16,7 +16,7 @@ export function resizeExecutor(core: Core, container: ContainerRecord): void {
   }
 }
 
-/** The pod that a container is, or is a task of. */
+/** Returns the container itself if it is a pod, or its parent if it is a pod member. */
 function podOf(core: Core, container: ContainerRecord): ContainerRecord | undefined {
   if (kindOf(container) === "pod") return container;
   if (kindOf(container) !== "member" || container.parent === undefined) return undefined;
@@ -33,7 +33,7 @@ function resizePod(core: Core, pod: ContainerRecord): void {
   }
 }
 
-/** Older agents made pods without limits. */
+/** Older agents created pods without limits. */
 export function isBounded({ spec }: ContainerRecord): boolean {
   return spec.limits.cpuMillis > 0;
 }
@@ -57,8 +57,8 @@ function limitsNow({ limits, spec }: ContainerRecord): ContainerLimits {
 }
 
 /**
- * The hard limit of memory only grows: what a task has left may still be in use, and the executor would be ended for it. One that
- * has none keeps none.
+ * The hard memory limit never shrinks: a finished task's memory may still be in use, and the executor would be
+ * OOM-killed. A container without a limit stays unlimited.
  */
 function withoutShrinking(wished: ContainerLimits, before: ContainerLimits): ContainerLimits {
   const isLifted = before.memoryBytes === 0 || wished.memoryBytes === 0;

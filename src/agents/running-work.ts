@@ -1,25 +1,27 @@
-// What still runs when an agent's process starts, before any of it is touched: set up as it is now, the agent may be
-// unable to go on with it, and must then leave it alone. Whether it is, the host says, who knows the settings.
+// Lists the workloads that are still running when the agent starts, without modifying them. The host module checks them
+// against the current configuration; if they are incompatible, the agent does not start.
 import type { Resource } from "../contract/types.ts";
 import { type Core, tasksIn } from "./core.ts";
 import { type ContainerRecord, isTerminal } from "./records.ts";
 import type { Runtime } from "./runtime.ts";
 
-/** A container that runs. */
+/** A running container. */
 export interface RunningWork {
-  /** In words: its task, or its executor with the tasks in it. */
+  /** A description for messages: the task, or the executor and its tasks. */
   readonly name: string;
-  /** What it holds, as the framework asked for it. */
+  /** The resources that the framework requested for it. */
   readonly resources: readonly Resource[];
-  /** Absolute path of its sandbox: when it was launched, and by where the work folder is now. */
+  /** The sandbox's absolute path at launch, and under the current work directory. */
   readonly sandbox: { readonly launched: string; readonly now: string };
-  /** Where its executor looks for the agent, `host:port`; null for a command, which looks for nobody. */
+  /** The `host:port` at which the executor connects to the agent; null for a command task. */
   readonly agentEndpoint: string | null;
-  /** The agent's runtime is the one that has it. */
+  /** The agent's current runtime manages the container. */
   readonly isWithinReach: boolean;
 }
 
-/** The agent cannot go on with what runs on it, or the master does not take it so: nothing has been touched. */
+/**
+ * The configuration is incompatible with the running workloads, or the master rejected it. Nothing has been modified.
+ */
 export class AgentRefused extends Error {}
 
 export async function runningWork(core: Core, runtime: Runtime): Promise<readonly RunningWork[]> {

@@ -1,6 +1,6 @@
-// What starts containers and watches them: the one interface behind which containerd and plain processes stand.
-// A runtime keeps what it needs in its own place so that containers outlive the agent process; which task a container
-// belongs to, and what its end means, is the supervisor's business.
+// The container runtime interface, implemented for containerd and for plain processes. A runtime persists its own
+// state, so that containers outlive the agent process. The supervisor maps containers to tasks and interprets their
+// exits.
 import type { Readable, Writable } from "node:stream";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -14,89 +14,94 @@ export interface Runtime {
   /** Checks that the runtime can be used here and connects to it. Rejects with a RuntimeFailure that says what to do. */
   start(handler: (exit: ContainerExit) => void): Promise<void>;
   /**
-   * Starts a container; resolves when its command runs. Rejects with a RuntimeFailure (missing image, unknown user, no
-   * such program); then nothing of it is left. A container that exits at once resolves first and reports its exit after.
-   * @param aside in which it waits for others, such as a registry; if left out, it just waits
+   * Starts a container and resolves when its command is running. On failure, cleans up and rejects with a
+   * RuntimeFailure (missing image, unknown user, command not found). If the container exits immediately, the launch
+   * resolves before the exit is reported.
+   * @param withoutSlot wraps waits for external services, such as a registry
    */
   launch(spec: ContainerSpec, aside?: Aside): Promise<ContainerStarted>;
   /**
-   * Prepares what the containers of a pod share, in which no process runs itself. Rejects with a RuntimeFailure that says what is
-   * not there. Missing in a runtime that leaves this to another.
+   * Prepares the resources that a pod's containers share. Rejects with a RuntimeFailure that says what is missing.
+   * Absent in a runtime that leaves this to another runtime.
    */
   preparePod?(spec: ContainerSpec): Promise<void>;
   /**
-   * Takes over a container that an earlier agent process started: from now on its exit is reported to the handler,
-   * also if it ended meanwhile (with its real exit code). Resolves to "gone" if nothing of it has run, or if the runtime
-   * has no trace of it; then none is left. One that ran inside another is ended, for whoever held its streams is gone.
+   * Takes over a container that an earlier agent process started. Its exit is reported to the handler with the real
+   * exit code, even if it exited while the agent was down. Resolves to "gone", after cleaning up, if the container
+   * never ran or is unknown. A command that ran inside another container is killed, because its streams are lost.
    */
   recover(id: ContainerId, inside?: ContainerId): Promise<ContainerStarted | "gone">;
   /**
-   * Shows volumes in a container that runs; again where they are seen already. Rejects with a RuntimeFailure that says
-   * why not. Missing in a runtime that cannot do so.
+   * Mounts volumes in a running container. Idempotent. Rejects with a RuntimeFailure. Absent if the runtime does not
+   * support it.
    */
   attach?(spec: ContainerSpec, volumes: readonly VolumeMount[]): Promise<void>;
   /**
-   * A running container sees the GPUs that its spec names now, and no others. Rejects with a RuntimeFailure that says why not.
-   * Missing in a runtime that has none.
-   * @param pid of its first process
+   * Gives a running container exactly the GPUs in its spec. Rejects with a RuntimeFailure. Absent if the runtime has no
+   * GPU support.
+   * @param pid the container's init process
    */
   showGpus?(spec: ContainerSpec, pid: number): Promise<void>;
   /**
-   * Whether a container runs, without taking it over or changing anything: for an agent that may be unable to go on with
-   * it. `elsewhere`: its process lives, and this runtime cannot reach it, since another one started it.
-   * @param pid by which it was known; 0 if it was not
+   * Checks whether a container is running, without taking it over or changing anything. `elsewhere` means that its
+   * process is alive but a different runtime started it.
+   * @param pid the container's last known pid, or 0
    */
   look(id: ContainerId, pid: number): Promise<ContainerSight>;
   /**
-   * The streams of a container that was launched with `io` in this process of the agent; undefined if there are none. Whoever
-   * asks reads and writes them: there is one holder.
+   * Returns the streams of a container that this agent process launched with `io`, or undefined. The streams support
+   * only one consumer.
    */
   streams?(id: ContainerId): ContainerStreams | undefined;
   /**
-   * For somebody who types into the terminal of a container that was launched with one (`terminal`), by whatever process of
-   * the agent; undefined if it has none, or has ended. Missing in a runtime without terminals.
-   * @param pid of its first process
+   * Returns the terminal input of a container that any agent process launched with `terminal`; undefined if it has no
+   * terminal or has exited. Absent if the runtime has no terminal support.
+   * @param pid the container's init process
    */
   keyboard?(id: ContainerId, pid: number): ContainerKeyboard | undefined;
   /**
-   * What a container uses of the machine, measured now; null if it has ended or nothing can be told. Missing in a runtime
-   * that cannot tell.
-   * @param pid of one of its processes
+   * Measures a container's resource usage. Resolves to null if the container has exited or cannot be measured. Absent
+   * if the runtime does not support it.
+   * @param pid any process of the container
    */
   statistics?(id: ContainerId, pid: number): Promise<ResourceStatistics | null>;
   /**
-   * Gives a running container other limits of CPU and memory. Missing in a runtime that cannot.
-   * @param pid of one of its processes; 0 for a pod
+   * Changes the CPU and memory limits of a running container. Absent if the runtime does not support it.
+   * @param pid any process of the container; 0 for a pod
    */
   resize?(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void>;
-  /** Sends the signal to every process of the container. No error if it has ended. */
+  /** Sends the signal to every process of the container. Succeeds if the container has exited. */
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void>;
   /**
-   * What a running container takes of the disk, in bytes: its sandbox, and what it has changed in its image; no volumes. Missing
-   * in a runtime that cannot tell.
+   * Returns the bytes used by a running container's sandbox and writable layer, excluding volumes. Absent if the
+   * runtime does not support it.
    */
   diskUsage?(spec: ContainerSpec): Promise<number>;
-  /** Removes what is left of an ended container (snapshot, cgroup, bookkeeping; not its sandbox). Idempotent. */
+  /** Removes an exited container's snapshot, cgroup and state, but not its sandbox. Idempotent. */
   remove(id: ContainerId): Promise<void>;
-  /** Removes images that nothing uses. Missing where there are none. @param excluded stay @returns the names of what went */
+  /**
+   * Removes unused images. Absent if the runtime has no images.
+   * @param excluded references of images to keep
+   * @returns the names of the removed images
+   */
   pruneImages?(excluded: readonly string[]): Promise<readonly string[]>;
-  /** Every container this agent's runtime knows, to find orphans. */
+  /** Lists every container that the runtime knows, to find orphans. */
   list(): Promise<readonly ContainerId[]>;
-  /** Lets go of connections and watchers; containers go on. */
+  /** Closes connections and watchers. Containers keep running. */
   stop(): Promise<void>;
 }
 
 export interface ContainerStreams {
   readonly stdin: Writable;
   readonly stdout: Readable;
-  /** Null with a terminal, which has one output. */
+  /** Null with a terminal, which merges both outputs. */
   readonly stderr: Readable | null;
-  /** Of its terminal; nothing without one. */
+  /** Resizes the terminal, if there is one. */
   resize(size: TerminalSize): Promise<void>;
 }
 
 export interface ContainerKeyboard {
-  /** Its end is nothing to the container. */
+  /** Ending this stream does not close the container's input. */
   readonly keys: Writable;
   resize(size: TerminalSize): Promise<void>;
 }
@@ -106,7 +111,10 @@ export interface TerminalSize {
   readonly columns: number;
 }
 
-/** Runs work that takes long and little of this machine, so that other launches need not wait for it. */
+/**
+ * Runs slow work that uses few local resources outside the launch concurrency limit, so that other launches can
+ * proceed.
+ */
 export type Aside = <T>(work: () => Promise<T>) => Promise<T>;
 
 export interface ContainerSpec {
@@ -114,94 +122,94 @@ export interface ContainerSpec {
   /** The program and its arguments; argv[0] is looked up in PATH. The supervisor turns shell commands into `/bin/sh -c`. */
   readonly argv: readonly string[];
   /**
-   * The image begins the command with its entry point, and `argv` has only the arguments; with none it goes on with its own.
-   * Where it has no entry point the arguments are the command ("entrypoint"), or follow the first word of its own
+   * If set, `argv` holds only arguments for the image's entrypoint; if it is empty, the image's CMD is used. For an
+   * image without an entrypoint, the arguments are the whole command ("entrypoint") or follow the first element of CMD
    * ("program").
    */
   readonly imageCommand?: "entrypoint" | "program";
-  /** Working directory in a container with an image; if left out, that of the image, or the sandbox where it has none. */
+  /** Working directory in a container with an image. Defaults to the image's, or else to the sandbox. */
   readonly workingFolder?: string;
-  /** The whole environment of the command. */
+  /** The command's complete environment. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Names in `environment` that the command has not set itself: what an image says of them counts. None if left out. */
+  /** The names in `environment` that the agent set rather than the command. The image's values override them. */
   readonly agentVariables?: readonly string[];
   /** User name to run as; the agent's own user when absent. */
   readonly user?: string;
-  /** Absolute host path of the sandbox: working directory, and where the files `stdout` and `stderr` are appended to. */
+  /** Absolute host path of the sandbox: the working directory, which also holds the `stdout` and `stderr` files. */
   readonly sandbox: string;
   /** Where the sandbox appears inside a container with an image. */
   readonly sandboxMount: string;
   /** An image reference, or the host path of an OCI archive (`/…/image.tar`). */
   readonly image?: string;
-  /** Text of a Docker configuration with the logins for pulling it; the agent's own if left out. */
+  /** A Docker config (JSON text) with the registry credentials. Defaults to the agent's. */
   readonly imageLogins?: string;
-  /** The image is pulled though containerd has one of that name. */
+  /** Pull the image even if containerd already has one with that name. */
   readonly pullAlways?: boolean;
-  /** Persistent volumes that it is to see; none if left out. */
+  /** The persistent volumes to mount. */
   readonly volumes?: readonly VolumeMount[];
-  /** The machine's own network if left out. */
+  /** Defaults to the host network. */
   readonly network?: NetworkWishes;
-  /** What came of these wishes, for the runtime. */
+  /** The network that was set up for `network`. Set at launch. */
   readonly joined?: JoinedNetwork;
   /** On the host's network: the file to mount in place of the host's resolv.conf. Set at launch, like `joined`. */
   readonly resolvConf?: string;
-  /** What else it is to see. */
+  /** Other mounts. */
   readonly mounts?: readonly Mount[];
   readonly linux?: LinuxWishes;
-  /** How many GPUs it is to have, and which it got, by the names that files of the Container Device Interface give them. */
+  /** The number of requested GPUs (`wished`) and the assigned ones, by their Container Device Interface names. */
   readonly gpus?: {
     readonly wished: number;
     readonly devices: readonly string[];
-    /** Those that it may get while it runs. */
+    /** The GPUs that may be added while the container runs. */
     readonly possible?: readonly string[];
   };
   readonly limits: ContainerLimits;
-  /** The pod with whose containers it is bounded together. */
+  /** The pod whose limits the container shares. */
   readonly group?: ContainerId;
   /**
-   * It runs in this running container: in its root, namespaces and limits. `environment` holds that one's as well, named in
-   * `agentVariables`.
+   * Run in this running container's root file system, namespaces and cgroup. `environment` includes that container's
+   * variables, whose names are in `agentVariables`.
    */
   readonly inside?: ContainerId;
-  /** It has a terminal, which first is of this size; all that it shows is appended to the sandbox' `stdout`. */
+  /** Allocate a terminal with this initial size. Its output is appended to the sandbox's `stdout`. */
   readonly terminal?: TerminalSize;
-  /** The agent holds its streams, instead of the files of the sandbox. */
+  /** Connect the standard streams to the agent instead of the sandbox's files. */
   readonly io?: { readonly terminal: TerminalSize | null };
 }
 
 export interface VolumeMount {
   /** Absolute host path of a directory. */
   readonly source: string;
-  /** It is the mount point of a disk of its own. */
+  /** The source is the mount point of a dedicated disk. */
   readonly mounted: boolean;
   /**
-   * Below the sandbox, or absolute in the root of an image. Has no empty, `.` or `..` parts. A process runtime puts a
-   * link there.
+   * Relative to the sandbox, or absolute in the image's root. Has no empty, `.` or `..` components. The process runtime
+   * creates a symlink there.
    */
   readonly target: string;
-  /** A runtime that only links cannot hold a task to it. */
+  /** Not enforced by a runtime that uses symlinks. */
   readonly readOnly: boolean;
-  /** It is given to the user of the container, unless that is root. */
+  /** The container's user becomes the volume's owner, unless that user is root. */
   readonly owned: boolean;
 }
 
 export interface ContainerLimits {
-  /** Thousandths of a CPU, as share; and as hard limit when `cpuHard`. 0 = none. */
+  /** Thousandths of a CPU: the CPU share, and also the hard limit if `cpuHard` is set. 0 = none. */
   readonly cpuMillis: number;
   readonly cpuHard: boolean;
-  /** The hard limit, where it is another number than the share. */
+  /** The hard limit, if it differs from the share. */
   readonly cpuQuotaMillis?: number;
   /** Bytes; 0 = no limit. */
   readonly memoryBytes: number;
-  /** What it is pressed back to when the machine is short of memory; where left out, nothing says. */
+  /** The soft limit, to which memory is reclaimed under pressure. None if omitted. */
   readonly softMemoryBytes?: number;
-  /** Processes and threads at one time; 0 = no limit, CONTAINER_PIDS_MAX where left out. */
+  /** Maximum number of processes and threads; 0 = no limit. Defaults to CONTAINER_PIDS_MAX. */
   readonly pids?: number;
 }
 
 export interface ContainerStarted {
   readonly id: ContainerId;
-  /** Process id on the host of the container's first process. */
+  /** Host pid of the container's init process. */
   readonly pid: number;
 }
 
@@ -209,11 +217,11 @@ export type ContainerSight = "running" | "elsewhere" | "ended";
 
 export interface ContainerExit {
   readonly id: ContainerId;
-  /** Raw status as of wait(2): exit code × 256, or the number of the signal that ended it. */
+  /** Raw wait(2) status: exit code × 256, or the number of the terminating signal. */
   readonly waitStatus: number;
-  /** The kernel killed a process of it for exceeding the memory limit. */
+  /** The kernel killed one of the container's processes for exceeding the memory limit. */
   readonly outOfMemory: boolean;
-  /** Nobody saw how it ended, and the status is a guess: its machine was started anew, or what watched it was killed. */
+  /** The exit was not observed and the status is a guess, because the machine rebooted or the shim was killed. */
   readonly isUnseen?: true;
 }
 
@@ -236,5 +244,5 @@ export class RuntimeFailure extends Error {
   }
 }
 
-/** Of a runtime without `attach`. */
-export const CANNOT_ATTACH = "this runtime cannot show further volumes in a container that runs";
+/** The error for a runtime without `attach`. */
+export const CANNOT_ATTACH = "this runtime cannot attach volumes to a running container";

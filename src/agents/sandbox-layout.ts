@@ -1,6 +1,8 @@
-// Where a container's files are, below the agent's work folder.
+// The paths of sandboxes, relative to the agent's work directory.
 
-/** `slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>`; ids hold no slash and are no `..`. */
+/**
+ * `slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>`. Ids cannot contain a slash or be `..`.
+ */
 export function sandboxPath(
   agentId: string,
   frameworkId: string,
@@ -10,12 +12,10 @@ export function sandboxPath(
   return `slaves/${agentId}/frameworks/${frameworkId}/executors/${executorId}/runs/${containerId}`;
 }
 
-/** Of one that an operator has launched outside of any offer. */
 export function standaloneSandboxPath(containerId: string): string {
   return `containers/${containerId}`;
 }
 
-/** Of a container in another one. */
 export function nestedSandboxPath(parent: string, containerId: string): string {
   return `${parent}/containers/${containerId}`;
 }

@@ -1,5 +1,5 @@
-// One ordered stream of updates per task: the first unacknowledged update is in flight, the others wait. It is sent
-// again 10 s later, then at doubling intervals, and at once after every registration.
+// Reliable, ordered delivery of each task's status updates. Only the oldest unacknowledged update is in flight. It is
+// retried after 10 s, then with exponential backoff, and immediately after every registration.
 import type { TaskStatus } from "../contract/types.ts";
 import { type Core, containerOf, forgetTask, perform, saveTask } from "./core.ts";
 import { END_SAID_MS, STATUS_RETRY_MS_MAX, STATUS_RETRY_MS_MIN, UPDATES_PENDING_MAX } from "./limits.ts";
@@ -9,7 +9,7 @@ import { hexOf, toldOfDraining } from "./statuses.ts";
 import { withStatus } from "./views/tasks.ts";
 import { releaseVolumes } from "./volumes.ts";
 
-/** Appends an update; nothing may follow a terminal one. False if it was refused. */
+/** Appends an update. Returns false if it was dropped because the task is terminal or its queue is full. */
 export function enqueue(core: Core, task: TaskRecord, given: TaskStatus): boolean {
   const status = toldOfDraining(core, task, given);
   const isFull = task.updates.length >= UPDATES_PENDING_MAX && !isTerminal(status.state);
@@ -47,7 +47,7 @@ export function acknowledge(core: Core, task: TaskRecord, uuid: Uint8Array): voi
   core.deadlines.clear(`retry:${keyOf(task)}`);
 }
 
-/** When the deadline `retry:<task key>` has passed. */
+/** Called when the deadline `retry:<task key>` expires. */
 export function retry(core: Core, key: string): void {
   const task = core.tasks.get(key);
   if (task === undefined || task.updates.length === 0) return;
@@ -55,14 +55,17 @@ export function retry(core: Core, key: string): void {
   sendFirst(core, task, Math.min(2 * last, STATUS_RETRY_MS_MAX));
 }
 
-/** A master that has taken the agent on is told at once what is not acknowledged. */
+/** Resends the unacknowledged updates after a registration. */
 export function resendAll(core: Core): void {
   for (const task of core.tasks.values()) {
     if (task.updates.length > 0) sendFirst(core, task, STATUS_RETRY_MS_MIN);
   }
 }
 
-/** The update in flight is said again, with the newest state: what the task held is free before its framework has read on. */
+/**
+ * Retries the in-flight update early, with the latest state, so that the master frees the task's resources before the
+ * framework acknowledges.
+ */
 function sayEndSoon(core: Core, task: TaskRecord): void {
   core.deadlines.set(`retry:${keyOf(task)}`, core.now.monotonicMs + END_SAID_MS);
 }

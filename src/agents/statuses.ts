@@ -26,7 +26,7 @@ export interface StatusFacts {
   readonly check_status?: CheckStatusInfo;
 }
 
-/** Of a command task that ran: the agent stands in for Mesos' command executor. */
+/** Builds an update for a command task that ran, as Mesos' command executor would send it. */
 export function commandStatus(
   core: Core,
   task: TaskRecord,
@@ -43,7 +43,7 @@ export function commandStatus(
   };
 }
 
-/** Of the agent itself. */
+/** Builds an update whose source is the agent. */
 export function agentStatus(core: Core, task: TaskRecord, facts: StatusFacts): TaskStatus {
   const executorId = task.info.executor?.executor_id.value ?? task.taskId;
   return {
@@ -53,7 +53,7 @@ export function agentStatus(core: Core, task: TaskRecord, facts: StatusFacts): T
   };
 }
 
-/** An executor's own status with what the agent adds; `executor_id` stays as it was given. */
+/** Adds the agent's fields to an executor's update. `executor_id` is left unchanged. */
 export function executorStatus(core: Core, status: TaskStatus, container: ContainerRecord): TaskStatus {
   return {
     ...status,
@@ -64,8 +64,9 @@ export function executorStatus(core: Core, status: TaskStatus, container: Contai
 }
 
 /**
- * The kill of a task on an agent that drains says so. If the agent is to be gone then, so is the task, for frameworks
- * that know the word; Mesos says so already of a task that is being killed, which then is over twice.
+ * Sets the draining reason on kills during a drain. With `markGone`, partition-aware frameworks get
+ * TASK_GONE_BY_OPERATOR instead of TASK_KILLED. Mesos also converts TASK_KILLING, which results in two terminal
+ * updates.
  */
 export function toldOfDraining(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
   const { state } = status;
@@ -76,7 +77,7 @@ export function toldOfDraining(core: Core, task: TaskRecord, status: TaskStatus)
   return knows ? { ...told, state: "TASK_GONE_BY_OPERATOR" } : told;
 }
 
-/** A task of which nothing ever ran: DROPPED for who knows that word, LOST for the others. */
+/** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */
 export function droppedState(partitionAware: boolean): TaskState {
   return partitionAware ? "TASK_DROPPED" : "TASK_LOST";
 }
@@ -85,7 +86,7 @@ export function newUuid(core: Core): Uint8Array {
   return uuidBytes(uuidFrom(core.random));
 }
 
-/** Not a Buffer, which holds on to more than its own bytes. */
+/** Copies into a Uint8Array, because a small Buffer retains its whole pool. */
 export function uuidBytes(uuid: string): Uint8Array {
   return new Uint8Array(Buffer.from(uuid.replaceAll("-", ""), "hex"));
 }
@@ -108,7 +109,7 @@ function agentIdOf(core: Core): Pick<TaskStatus, "agent_id"> {
   return core.agentId === null ? {} : { agent_id: { value: core.agentId } };
 }
 
-/** With those of the containers that it is in. */
+/** Builds the ContainerID, including its parents. */
 export function wireId(
   core: Pick<Core, "containers">,
   { containerId, name, parent }: ContainerRecord,
@@ -117,7 +118,7 @@ export function wireId(
   return { value: name ?? containerId, ...(around === undefined ? {} : { parent: wireId(core, around) }) };
 }
 
-/** The address is the agent's where a container shares the host's network. */
+/** A container on the host network reports the agent's address. */
 export function containerStatus(
   core: Pick<Core, "containers" | "settings">,
   container: ContainerRecord,

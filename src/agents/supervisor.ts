@@ -1,5 +1,5 @@
-// The agent's decisions in one place: `handle` takes an input, changes the records and orders effects. No I/O and no
-// clock: the same inputs with the same moments and random numbers give the same effects.
+// The agent's state machine: `handle` takes an input, updates the records and queues effects. It is deterministic: the
+// same inputs, times and random numbers produce the same effects.
 import type { RegisterAgent } from "../contract/agent-protocol.ts";
 import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../contract/agent-protocol.ts";
 import { assertNever } from "../kernel/assert.ts";
@@ -58,7 +58,10 @@ export function handle(core: Core, input: Input, now: Moment): void {
   fireDeadlines(core);
 }
 
-/** What `handle` has changed and ordered since the last call: changes first to the disk, then the effects. */
+/**
+ * Returns the changes and effects since the last call. The changes must be checkpointed before the effects are
+ * performed.
+ */
 export function takeOutput(core: Core): {
   readonly changes: readonly Change[];
   readonly effects: readonly Effect[];
@@ -137,7 +140,7 @@ function dispatch(core: Core, input: Input): void {
   }
 }
 
-/** What has become of a volume, for the tasks that wait for it. */
+/** Applies the result of a volume operation to the tasks that are waiting for it. */
 function takeVolumeNews(core: Core, news: Extract<Input, { kind: `volume${string}` }>): void {
   switch (news.kind) {
     case "volume-made":
@@ -259,7 +262,7 @@ const containerDeadlines: Readonly<Record<string, (core: Core, container: Contai
   check: (core, container) => checkDue(core, container, "check"),
 };
 
-/** Removes sandboxes that have been kept long enough, or that are too many, and comes again. */
+/** Garbage-collects the sandboxes that exceed the retention period or count, and schedules the next run. */
 export function sweepSandboxes(core: Core): void {
   const oldestFirst = [...core.sandboxes.values()].sort((a, b) => a.endedMs - b.endedMs);
   const surplus = oldestFirst.length - SANDBOXES_KEPT_MAX;
@@ -272,8 +275,8 @@ export function sweepSandboxes(core: Core): void {
 }
 
 /**
- * The first frame of a connection: all that the agent has. The master takes what it does not name for lost, so it is made
- * when everything that came over older connections has been taken in and is durable.
+ * Builds a connection's first frame, which lists all tasks and executors. The master treats unlisted ones as lost, so
+ * build it only after all frames from older connections have been handled and checkpointed.
  */
 export function registration(core: Core, version: string): RegisterAgent {
   return {
@@ -302,17 +305,17 @@ function liveExecutors(core: Core): RegisterAgent["executors"] {
   });
 }
 
-/** Nothing runs any more. */
+/** Whether all containers have terminated. */
 export function isIdle(core: Core): boolean {
   return [...core.containers.values()].every(({ phase }) => phase === "ended");
 }
 
 /**
- * The work folder is a copy of another agent's, on another machine: whatever the records say is that one's to tell. With the
- * data of its volumes nothing is done.
+ * The work directory is a copy of another live agent's. Discards the id and the records, which belong to that agent,
+ * but keeps the volumes' data.
  */
 function beAnother(core: Core, reason: string): void {
-  core.tracer.warn("this agent becomes one of its own", { before: core.agentId, reason });
+  core.tracer.warn("duplicate agent id; registering as a new agent", { before: core.agentId, reason });
   for (const task of [...core.tasks.values()]) forgetTask(core, task);
   for (const id of [...core.containers.keys()]) forgetContainerIfDone(core, id);
   core.drain = null;
@@ -320,7 +323,7 @@ function beAnother(core: Core, reason: string): void {
   setAsideVolumes(core);
 }
 
-/** The id is not to be used again: what is left of its tasks is the master's to tell. */
+/** Discards the agent id and the task records. The master reports the tasks' final states. */
 export function forgetAll(core: Core): void {
   core.drain = null;
   saveAgent(core, null);

@@ -1,10 +1,10 @@
-// What an agent was told and has passed on, as numbers for monitoring. Since its process began.
+// Counters for monitoring, since the start of the agent process.
 export interface Traffic {
-  /** Of tasks; invalid: of one that is over, or too many at once. */
+  /** Invalid: the task was already terminal, or its queue was full. */
   readonly statusUpdates: Judged;
-  /** Between frameworks and executors, both ways; invalid: to an executor that is not there. */
+  /** Framework messages in both directions. Invalid: the executor was not connected. */
   readonly messages: Judged;
-  /** Containers that did not come to run. */
+  /** Containers that failed to launch. */
   launchFailures: number;
 }
 

@@ -1,5 +1,5 @@
-// What a task or executor may ask for that this agent cannot do. Such a task ends as TASK_ERROR with these words; none
-// is run without what it asked for. One row per request; docs/compatibility.md lists the same rows.
+// The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
+// running without it. docs/compatibility.md lists the same features.
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../contract/types.ts";
 import { faultOfGpus, GPUS_IN_PARTS, gpusOf } from "./gpus.ts";
 import { networkAsked } from "./networks/wishes.ts";
@@ -15,9 +15,11 @@ const containerRows: readonly Row<ContainerInfo>[] = [
   ["DockerInfo.volume_driver", ({ docker }) => docker?.volume_driver !== undefined],
 ];
 
-/** Of a container in another one, which would have to have a process as long as this one runs. */
+/**
+ * For nested containers. Sharing a PID namespace would require a parent process that lives as long as the container.
+ */
 const innerRows: readonly Row<Pick<ContainerInfo, "linux_info">>[] = [
-  ["the process ids of a parent", ({ linux_info }) => linux_info?.share_pid_namespace === true],
+  ["sharing the parent's PID namespace", ({ linux_info }) => linux_info?.share_pid_namespace === true],
 ];
 
 const resourceRows: readonly Row<Resource>[] = [
@@ -33,8 +35,8 @@ const executorRows: readonly Row<ExecutorInfo>[] = [
 ];
 
 /**
- * What of the task cannot be done here, in the words of the table; empty if all can.
- * @param around of the pod that it is in
+ * Returns the descriptions of the unsupported features that the task requests.
+ * @param parentSandbox the sandbox of the task's pod
  */
 export function unsupportedBy(
   task: Pick<TaskInfo, "command" | "container" | "executor" | "resources">,
@@ -52,7 +54,7 @@ export function unsupportedBy(
   ];
 }
 
-/** The same of an executor of type DEFAULT, which runs no command. */
+/** The same check for an executor of type DEFAULT, which runs no command. */
 export function unsupportedPod({ resources = [], container }: ExecutorInfo): readonly string[] {
   const whose = "of the executor of a task group";
   return [
@@ -104,15 +106,15 @@ function unsupportedContainer(
   ];
 }
 
-/** Where the sandbox will be does not matter here. */
+/** The sandbox's real path is irrelevant for validation. */
 const NO_PARENT = { own: "/" };
 
-/** The image reference that a container is to have, from either of Mesos' forms. */
+/** Returns the container's image reference, from either MesosInfo or DockerInfo. */
 export function imageOf(container: ContainerInfo | undefined): string | undefined {
   return container?.mesos?.image?.docker?.name ?? container?.docker?.image;
 }
 
-/** Whether the image is to be pulled though it is there. */
+/** Whether the image must be pulled even if it is cached. */
 export function wantsPull(container: ContainerInfo | undefined): boolean {
   return container?.mesos?.image?.cached === false || container?.docker?.force_pull_image === true;
 }

@@ -1,4 +1,5 @@
-// What a task asks of persistent volumes: whether the agent has them and can show them, and how its container sees them.
+// Resolves the persistent volumes that a task requests: checks that the agent has them and can mount them, and builds
+// the mounts.
 import type { TaskInfo } from "../contract/types.ts";
 import { type Core, tasksIn } from "./core.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "./records.ts";
@@ -8,10 +9,10 @@ import { mountsInSandbox, throughVolumes } from "./volume-parents.ts";
 import { faultOfUses, normalTarget, type VolumeUse, volumeUses } from "./volume-places.ts";
 import { findVolumes, isUsed } from "./volumes.ts";
 
-/** A volume that the agent knows, made or about to be. */
+/** A volume that the agent knows. Its directory may not exist yet. */
 export interface ClaimedVolume {
   readonly id: string;
-  /** Of its record. */
+  /** The path that identifies the volume's record. */
   readonly path: string;
   readonly mount: VolumeMount;
 }
@@ -35,13 +36,13 @@ export function claimVolumes(
   if (fault !== null) return { kind: "invalid", fault };
   const [task, executor] = [claimed(core, taskUses), claimed(core, executorUses)];
   if (task === null || executor === null) {
-    core.tracer.warn("task with unknown volumes", { frameworkId, taskId: info.task_id.value });
+    core.tracer.warn("task requests unknown volumes", { frameworkId, taskId: info.task_id.value });
     return { kind: "unknown" };
   }
   return { kind: "known", task, executor };
 }
 
-/** The owner of a volume in use is left as it is, for those who use it. */
+/** A volume that is already in use keeps its owner, so that its current users keep their access. */
 function claimed(core: Core, uses: readonly VolumeUse[]): readonly ClaimedVolume[] | null {
   const records = findVolumes(core, uses);
   if (records === null) return null;
@@ -55,7 +56,7 @@ function claimed(core: Core, uses: readonly VolumeUse[]): readonly ClaimedVolume
   });
 }
 
-/** Paths of the sandbox that the container wants to see elsewhere may lie on them. */
+/** Adds the volumes to a spec, and redirects sandbox mounts whose source lies on one of them. */
 export function withVolumes(spec: ContainerSpec, volumes: readonly ClaimedVolume[]): ContainerSpec {
   if (volumes.length === 0) return spec;
   const own = { volumes: volumes.map(({ mount }) => mount) };
@@ -68,17 +69,17 @@ export function withVolumes(spec: ContainerSpec, volumes: readonly ClaimedVolume
   return { ...spec, ...own, ...(mounts === undefined ? {} : { mounts }) };
 }
 
-/** For the record of what uses them. */
+/** Returns the volume paths for a container or task record. */
 export function pathsOf(volumes: readonly ClaimedVolume[]): { readonly volumes?: readonly string[] } {
   return volumes.length === 0 ? {} : { volumes: volumes.map(({ path }) => path) };
 }
 
-/** For the record of a task in an executor. */
+/** Returns the volume fields for the record of an executor's task. */
 export function usesOf(volumes: readonly ClaimedVolume[]): Pick<TaskRecord, "volumes" | "mounts"> {
   return volumes.length === 0 ? {} : { ...pathsOf(volumes), mounts: volumes.map(({ mount }) => mount) };
 }
 
-/** Why an executor that runs cannot be shown the volumes, or null. */
+/** Returns why the volumes cannot be attached to a running executor, or null. */
 export function attachFault(
   core: Core,
   { containerId, spec, volumes: own = [] }: ContainerRecord,
@@ -86,7 +87,7 @@ export function attachFault(
 ): string | null {
   const unseen = added.filter(({ mount }) => !(spec.volumes ?? []).some((other) => isSeenAs(mount, other)));
   if (spec.image !== undefined && unseen.length > 0) {
-    return `An executor of an image that runs cannot be given persistent volumes: ${namesOf(unseen)}`;
+    return `Persistent volumes cannot be added to a running executor that has an image: ${namesOf(unseen)}`;
   }
   const ownSources = new Set(own.map((path) => core.settings.absoluteVolume(path)));
   const live = tasksIn(core, containerId).filter(({ state }) => !isTerminal(state));
@@ -97,7 +98,7 @@ export function attachFault(
   const clashing = added.filter(({ mount }) => taken.some((other) => isInTheWay(mount, other)));
   return clashing.length === 0
     ? null
-    : `Another volume of the executor is in the way of persistent volumes: ${namesOf(clashing)}`;
+    : `Persistent volumes conflict with another volume of the executor: ${namesOf(clashing)}`;
 }
 
 function namesOf(volumes: readonly ClaimedVolume[]): string {

@@ -1,8 +1,8 @@
-// What a container gets of the sandbox around it: a path there may be a volume, or lie in one, and then it is that which is meant.
+// Resolves a mount of a sandbox path that is, or lies within, another volume to that volume's real source.
 import type { ContainerSpec } from "./runtime.ts";
 import type { HostMount, Mount, SandboxMount } from "./wishes/types.ts";
 
-/** What a container sees at paths of its sandbox and lies elsewhere. */
+/** Returns the mounts and volumes whose targets are inside the container's sandbox. */
 export function mountsInSandbox({
   mounts = [],
   volumes = [],
@@ -13,7 +13,10 @@ export function mountsInSandbox({
   return [...mounts, ...persistent].filter(({ target }) => !target.startsWith("/"));
 }
 
-/** @param around what lies at paths of the sandbox that is meant @returns the mount, or what of it cannot be done */
+/**
+ * @param sandboxMounts the mounts inside the source sandbox
+ * @returns the resolved mount, or a description of the unsupported request
+ */
 export function throughVolumes(wanted: SandboxMount, around: readonly Mount[]): Mount | string {
   const { path, target } = wanted;
   const volume = around.find((each) => path === each.target || path.startsWith(`${each.target}/`));
@@ -22,7 +25,7 @@ export function throughVolumes(wanted: SandboxMount, around: readonly Mount[]): 
   const below = path.slice(volume.target.length + 1);
   switch (volume.kind) {
     case "host":
-      // What tasks have left in a volume may be links: it is gone through as a sandbox is.
+      // A volume may contain symlinks left by tasks, so its subpaths get the same checks as a sandbox's.
       return below === ""
         ? { ...volume, target, readOnly }
         : { kind: "sandbox", sandbox: volume.source, path: below, target, readOnly };
@@ -34,5 +37,5 @@ export function throughVolumes(wanted: SandboxMount, around: readonly Mount[]): 
     default:
       if (below === "") return { ...volume, target };
   }
-  return `the path "${path}", which lies within the ${volume.kind} volume of the container around it,`;
+  return `the path "${path}", which is inside the parent container's ${volume.kind} volume,`;
 }

@@ -1,11 +1,11 @@
-// Where persistent volumes lie, and where a container sees them. What names a volume is checked here once more before
-// it becomes a path, whoever has checked it before.
+// The host paths and container paths of persistent volumes. Roles and ids are validated again here before they become
+// paths, even though the master has validated them.
 import type { AgentVolume } from "../contract/agent-protocol.ts";
 import type { Resource } from "../contract/types.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
 
-/** What a task says of a volume that it uses. */
+/** A task's reference to a persistent volume. */
 export interface VolumeUse {
   readonly role: string;
   readonly id: string;
@@ -14,17 +14,17 @@ export interface VolumeUse {
 }
 
 export interface VolumePlace {
-  /** Absolute, or below the agent's work folder. */
+  /** Absolute, or relative to the work directory. */
   readonly path: string;
-  /** A whole disk (MOUNT): its mount point is not ours to make or remove. */
+  /** A MOUNT disk. The agent neither creates nor removes its mount point. */
   readonly mounted: boolean;
 }
 
-/** @param disks the agent's own resources: a disk that they do not name has no volumes here */
+/** @param disks the agent's resources, which must include the volume's disk */
 export function placeOf(volume: AgentVolume, disks: readonly Resource[]): Result<VolumePlace, string> {
   const { role, id, source } = volume;
-  if (!isName(id)) return err(`"${id}" is no good name of a folder`);
-  if (!role.split("/").every(isName) || role.includes(" ")) return err(`"${role}" is no good role`);
+  if (!isName(id)) return err(`"${id}" is not a valid directory name`);
+  if (!role.split("/").every(isName) || role.includes(" ")) return err(`"${role}" is not a valid role`);
   if (source === null) return ok({ path: folderBelow("", role, id), mounted: false });
   const { type, root } = source;
   if (type !== "PATH" && type !== "MOUNT") return err(`volumes on ${type} disks are not supported`);
@@ -35,7 +35,7 @@ export function placeOf(volume: AgentVolume, disks: readonly Resource[]): Result
     : ok({ path: folderBelow(bare, role, id), mounted: false });
 }
 
-/** A role's slashes are spaces, as Mesos has it: no role holds a space. */
+/** As in Mesos, slashes in a role become spaces, which roles cannot contain. */
 function folderBelow(root: string, role: string, id: string): string {
   const folder = `volumes/roles/${role.replaceAll("/", " ")}/${id}`;
   return root === "" ? folder : `${root}/${folder}`;
@@ -55,8 +55,8 @@ function isName(name: string): boolean {
 }
 
 /**
- * Persistent volumes among the resources of a task or executor, in either format of reservations. One without a size is
- * none: nobody counts it, so nobody has looked whether it may be used.
+ * Returns the persistent volumes among the resources, in either reservation format. Volumes of size zero are ignored:
+ * the master does not account for them, so it has not checked that the task may use them.
  */
 export function volumeUses(resources: readonly Resource[]): readonly VolumeUse[] {
   return resources.flatMap((resource) => {
@@ -68,25 +68,25 @@ export function volumeUses(resources: readonly Resource[]): readonly VolumeUse[]
   });
 }
 
-/** Amounts are rounded to thousandths, as where they are counted. */
+/** Rounds to thousandths, as the master's accounting does. */
 function hasSize({ type, scalar }: Resource): boolean {
   return type === "SCALAR" && Math.round((scalar?.value ?? 0) * 1_000) > 0;
 }
 
-/** Why the uses cannot be, or null. An absolute path leads into the root of an image. */
+/** Returns the validation error, or null. An absolute container path requires an image. */
 export function faultOfUses(uses: readonly VolumeUse[], hasImage: boolean): string | null {
   const targets = new Set<string>();
   for (const { id, containerPath } of uses) {
     const target = normalTarget(containerPath);
     if (target === null) {
-      return `The container_path "${containerPath}" of persistent volume "${id}" is no path within the container`;
+      return `The container_path "${containerPath}" of persistent volume "${id}" is not a path within the container`;
     }
     if (target.startsWith("/") && !hasImage) {
       return `The container_path "${containerPath}" of persistent volume "${id}" is absolute, which needs an image`;
     }
     for (const other of targets) {
       if (isWithin(target, other) || isWithin(other, target)) {
-        return `The container_path "${containerPath}" of persistent volume "${id}" is in the way of another volume`;
+        return `The container_path "${containerPath}" of persistent volume "${id}" conflicts with another volume`;
       }
     }
     targets.add(target);
@@ -94,7 +94,7 @@ export function faultOfUses(uses: readonly VolumeUse[], hasImage: boolean): stri
   return null;
 }
 
-/** Without needless parts; null for one that is empty or leads out of where it begins. */
+/** Removes empty and `.` components. Returns null if the path is empty, or contains `..` or control characters. */
 export function normalTarget(containerPath: string): string | null {
   if (/\p{Cc}/u.test(containerPath)) return null;
   const parts = containerPath.split("/").filter((part) => part !== "" && part !== ".");

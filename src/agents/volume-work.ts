@@ -1,4 +1,4 @@
-// What the driver does with persistent volumes for the supervisor, which hears of the outcome as an input.
+// Performs the supervisor's volume effects and turns each result into an input.
 import { assertNever } from "../kernel/assert.ts";
 import type { Effect, Input } from "./effects.ts";
 import type { Volumes } from "./ports.ts";
@@ -25,7 +25,7 @@ export async function volumeWork(parts: Parts, effect: VolumeEffect): Promise<In
   return { kind: effect.do === "make-volume" ? "volume-made" : "volume-removed", path };
 }
 
-/** What an executor is to see before it hears of a task. */
+/** Attaches a task's GPUs and volumes to its executor before the task is delivered. */
 async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Promise<void> {
   if (spec.gpus !== undefined) await runtime.showGpus?.(spec, pid);
   if (mounts.length === 0) return;

@@ -1,6 +1,6 @@
-// Persistent volumes of the agent. The cluster says which there are to be; a record of each is durable before its
-// directory is made or its data are removed, so that what a crash interrupts is done after the restart. Nothing is removed
-// while a container uses it, and no container starts before its volumes are made.
+// Converges the agent's persistent volumes to the list that the master sends. Each volume's record is checkpointed
+// before its directory is created or removed, so that an interrupted operation resumes after a restart. A volume in use
+// is never removed, and a container starts only after its volumes exist.
 import type { AgentVolume, AgentVolumes } from "../contract/agent-protocol.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -13,7 +13,7 @@ import { placeOf, type VolumePlace, type VolumeUse } from "./volume-places.ts";
 
 type Wanted = VolumeIdentity & VolumePlace;
 
-/** What the cluster says counts. What it does not name any more is destroyed. */
+/** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
 export function takeVolumes(core: Core, { registration, asOf, volumes }: AgentVolumes): void {
   if (core.registration !== registration) {
     setAsideVolumes(core);
@@ -24,7 +24,7 @@ export function takeVolumes(core: Core, { registration, asOf, volumes }: AgentVo
   for (const volume of volumes) {
     const place = findPlace(core, volume);
     if (place.ok) wanted.set(place.value.path, { ...identityOf(volume), ...place.value });
-    else core.tracer.error("volume refused", { role: volume.role, id: volume.id, reason: place.error });
+    else core.tracer.error("volume rejected", { role: volume.role, id: volume.id, reason: place.error });
   }
   for (const record of core.volumes.values()) {
     if (!wanted.has(record.path)) giveUp(core, record, asOf);
@@ -32,20 +32,23 @@ export function takeVolumes(core: Core, { registration, asOf, volumes }: AgentVo
   for (const volume of wanted.values()) want(core, volume, asOf);
 }
 
-/** The cluster that knows the volume is back: what it says of it counts again. */
+/** The agent is back with the cluster that knows the retained volume, so that cluster's list applies again. */
 function takeBack(core: Core, record: VolumeRecord): void {
   delete record.knownBy;
   record.phase = "making";
   saveVolume(core, record);
 }
 
-/** A cluster that was recovered from an older state does not know what was made after that: it did not destroy it. */
+/**
+ * A cluster restored from an older state does not know the volumes created since. It did not destroy them, so they are
+ * retained.
+ */
 function giveUp(core: Core, record: VolumeRecord, asOf: number): void {
   if (record.identity.since > asOf) setAside(core, record);
   else destroy(core, record);
 }
 
-/** One that is there stays where it is, whatever has become of the agent's settings. */
+/** An existing volume keeps its location, even if the agent's disks were reconfigured. */
 function findPlace(core: Core, volume: AgentVolume): Result<VolumePlace, string> {
   const [record] = findVolumes(core, [volume]) ?? [];
   const isThere = record?.phase === "ready" && isSameVolume(record.identity, volume);
@@ -56,7 +59,7 @@ function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
   return { role, id, since };
 }
 
-/** The cluster does not know the agent's volumes: nobody said that their data may go. */
+/** Retains all volumes when the cluster no longer knows them, because no request to delete their data was made. */
 export function setAsideVolumes(core: Core): void {
   for (const record of core.volumes.values()) {
     if (core.registration !== null && (record.phase === "making" || record.phase === "ready")) {
@@ -69,7 +72,7 @@ export function setAsideVolumes(core: Core): void {
 function setAside(core: Core, record: VolumeRecord): void {
   record.next = null;
   if (record.phase === "making" || record.phase === "ready") {
-    core.tracer.warn("volume kept, the cluster does not know it", { path: record.path });
+    core.tracer.warn("retaining a volume that the cluster does not know", { path: record.path });
     record.phase = "kept";
   }
   saveVolume(core, record);
@@ -85,8 +88,9 @@ function destroy(core: Core, record: VolumeRecord): void {
 }
 
 /**
- * What lies there of another volume is removed first; but what was made under the same id after the state that the cluster
- * was recovered from is taken for the volume: of the one before it nothing is left.
+ * Ensures that the volume exists, first removing any other volume at its path. Exception: a volume with the same role
+ * and id that was created after the state that the cluster was restored from is adopted, because the older one's data
+ * is already gone.
  */
 function want(core: Core, { path, mounted, ...identity }: Wanted, asOf: number): void {
   const record = core.volumes.get(path);
@@ -118,12 +122,12 @@ function isLater(due: VolumeIdentity, { role, id }: VolumeIdentity, asOf: number
   return due.role === role && due.id === id && due.since > asOf;
 }
 
-/** After a start: what was under way when the agent ended. */
+/** Resumes the operations that were in progress when the previous agent process exited. */
 export function resumeVolumes(core: Core): void {
   for (const record of core.volumes.values()) advance(core, record);
 }
 
-/** Has the next thing done that is to be done to the volume, unless something is under way or in the way. */
+/** Starts the volume's pending operation, unless one is in progress or the volume is in use. */
 export function advance(core: Core, record: VolumeRecord): void {
   const { path, mounted, phase } = record;
   if (core.volumesBusy.has(path)) return;
@@ -145,7 +149,7 @@ export function advance(core: Core, record: VolumeRecord): void {
   }
 }
 
-/** When the deadline `volume:<path>` has passed. */
+/** Called when the deadline `volume:<path>` expires. */
 export function retryVolume(core: Core, path: string): void {
   const record = core.volumes.get(path);
   if (record !== undefined) advance(core, record);
@@ -161,7 +165,7 @@ export function volumeMade(core: Core, path: string): void {
   } else advance(core, record);
 }
 
-/** @returns containers that have waited for one that is not made again */
+/** @returns the containers that were waiting for the volume, if it will not be created again */
 export function volumeRemoved(core: Core, path: string): readonly ContainerId[] {
   const record = settled(core, path);
   if (record?.phase !== "removing") return [];
@@ -183,11 +187,14 @@ function settled(core: Core, path: string): VolumeRecord | undefined {
   return core.volumes.get(path);
 }
 
-/** It is tried again after a while. @returns containers that have waited for it and must not wait on */
+/**
+ * Schedules a retry.
+ * @returns the waiting containers, which must now fail
+ */
 export function volumeFailed(core: Core, path: string, message: string): readonly ContainerId[] {
   const record = settled(core, path);
   if (record === undefined) return [];
-  core.tracer.error("volume failed", { path, phase: record.phase, message });
+  core.tracer.error("volume operation failed", { path, phase: record.phase, message });
   core.deadlines.set(`volume:${path}`, core.now.monotonicMs + VOLUME_RETRY_MS);
   return waitingFor(core, path);
 }
@@ -196,7 +203,7 @@ function waitingFor(core: Core, path: string): readonly ContainerId[] {
   return [...core.waiting.keys()].filter((id) => neededBy(core, id).includes(path));
 }
 
-/** The records of what a container is to use; null if the agent does not know one of them. */
+/** Returns the records of the given volumes, or null if any is unknown. */
 export function findVolumes(
   core: Core,
   uses: readonly Pick<VolumeUse, "role" | "id">[],
@@ -215,7 +222,7 @@ function names({ phase, identity, next }: VolumeRecord, role: string, id: string
   return due !== null && due.role === role && due.id === id;
 }
 
-/** Starts the container as soon as its volumes are made. */
+/** Launches the container as soon as its volumes are ready. */
 export function launchWithVolumes(core: Core, id: ContainerId, user: string | null): void {
   core.waiting.set(id, user);
   for (const path of neededBy(core, id)) retryVolume(core, path);
@@ -228,7 +235,9 @@ function launchWaiting(core: Core): void {
   }
 }
 
-/** A container that is to end is launched no more: the driver sees to that. */
+/**
+ * Stops waiting for volumes and queues the launch. The launch queue cancels it if the container is being terminated.
+ */
 export function launchNow(core: Core, id: ContainerId): void {
   const user = core.waiting.get(id);
   const container = core.containers.get(id);
@@ -236,12 +245,15 @@ export function launchNow(core: Core, id: ContainerId): void {
   perform(core, { do: "launch", container: holdGpus(core, container), user });
 }
 
-/** Something that used them has ended: what was to be destroyed goes now, unless others use it. */
+/** Called when a user of the volumes terminates, so that pending removals can proceed. */
 export function releaseVolumes(core: Core, paths: readonly string[] | undefined): void {
   for (const path of paths ?? []) retryVolume(core, path);
 }
 
-/** By a container that has been launched or is about to be, and has not ended. One that waits does not use it yet. */
+/**
+ * Whether a launching or running container uses the volume. A container that is still waiting for volumes does not
+ * count.
+ */
 export function isUsed(core: Core, path: string): boolean {
   for (const { containerId, phase } of core.containers.values()) {
     if (phase === "ended" || core.waiting.has(containerId)) continue;
@@ -250,7 +262,7 @@ export function isUsed(core: Core, path: string): boolean {
   return false;
 }
 
-/** By the container itself, and by what runs in it. */
+/** Returns the volumes that the container and its live tasks need. */
 function neededBy(core: Core, id: ContainerId): readonly string[] {
   const own = core.containers.get(id)?.volumes ?? [];
   const tasks = tasksIn(core, id).filter(({ state, attaching }) => !isTerminal(state) && attaching !== true);

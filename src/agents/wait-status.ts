@@ -1,4 +1,4 @@
-// The raw status of wait(2) in words, as Mesos' updates have it: `Command exited with status 3`.
+// Formats and parses wait(2) statuses as they appear in Mesos' status updates: `Command exited with status 3`.
 
 const signalNames: Readonly<Record<number, string>> = {
   1: "Hangup",
@@ -25,7 +25,7 @@ const signalNames: Readonly<Record<number, string>> = {
 const SIGNAL_BITS = 0x7f;
 const CORE_DUMPED = 0x80;
 
-/** @param waitStatus exit code × 256, or the number of the ending signal, plus 128 if it left a core file */
+/** @param waitStatus exit code × 256, or the terminating signal's number, plus 128 if it dumped core */
 export function describeWaitStatus(waitStatus: number): string {
   const signal = waitStatus & SIGNAL_BITS;
   if (signal === 0) return `exited with status ${(waitStatus >> 8) & 0xff}`;
@@ -35,13 +35,15 @@ export function describeWaitStatus(waitStatus: number): string {
 
 const ENDED_BY_SIGNAL = 128;
 
-/** The code with which a shell would report the end. */
+/** Converts a wait status to the exit code that a shell would report. */
 export function shellCodeOfStatus(waitStatus: number): number {
   const signal = waitStatus & SIGNAL_BITS;
   return signal === 0 ? (waitStatus >> 8) & 0xff : ENDED_BY_SIGNAL + signal;
 }
 
-/** The code with which a shell would report the end that the text tells; undefined if it tells of none. */
+/**
+ * Parses a status message to the exit code that a shell would report; undefined if the message contains no exit status.
+ */
 export function shellCodeOf(text: string): number | undefined {
   const [, status] = /exited with status (\d+)/.exec(text) ?? [];
   if (status !== undefined) return Number(status);

@@ -1,11 +1,13 @@
-// Where a task is asked how it is.
+// Resolves the network address and the container path that a task's checks target.
 import type { NetworkInfoProtocol } from "../../contract/types.ts";
 import type { ContainerPath } from "../container-orders.ts";
 import type { Core } from "../core.ts";
 import type { ContainerRecord } from "../records.ts";
 import type { AskedServer } from "./question.ts";
 
-/** As in Mesos, at the loopback address of the task's own network: some servers listen on nothing else. */
+/**
+ * As in Mesos, a check targets the loopback address of the task's own network, because some servers listen only there.
+ */
 export function placeOf(
   { containerId, spec, networks = [] }: ContainerRecord,
   protocol: NetworkInfoProtocol,
@@ -17,7 +19,7 @@ export function placeOf(
   return { host, network: { owner: spec.network.owner ?? containerId, address: found?.ip_address ?? null } };
 }
 
-/** By which callers of the agent name the container. */
+/** Returns the path by which agent API clients address the container. */
 export function pathOf(core: Core, { containerId, name, parent }: ContainerRecord): ContainerPath {
   const around = parent === undefined ? undefined : core.containers.get(parent);
   return around === undefined ? [containerId] : [...pathOf(core, around), name ?? containerId];

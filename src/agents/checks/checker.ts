@@ -1,5 +1,5 @@
-// Makes the checks that are due: commands as containers in the task's, the others over the network. What came of each is an input
-// of the supervisor.
+// Runs the checks that are due: command checks in a debug container inside the task's container, HTTP and TCP checks
+// over the network. Each outcome becomes a supervisor input.
 import type { Clock } from "../../kernel/ports.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
 import type { ContainerOrder } from "../container-orders.ts";
@@ -21,7 +21,7 @@ export interface CheckerOptions {
   readonly onInput: (input: Input) => void;
 }
 
-/** As a shell says it of a program that it cannot find. */
+/** The shell's exit code for "command not found". */
 const NOT_FOUND_CODE = 127;
 const SIGKILL = 9;
 const SIGNAL_BITS = 0x7f;
@@ -30,7 +30,7 @@ export class Checker {
   readonly #options: CheckerOptions;
   readonly #underWay = new Set<AbortController>();
   #isStopped = false;
-  /** Monotonic clock: when the next check may begin. */
+  /** Earliest start of the next check, on the monotonic clock. */
   #freeAtMs = 0;
 
   constructor(options: CheckerOptions) {
@@ -46,7 +46,7 @@ export class Checker {
     else clock.after(atMs - nowMs, () => void this.#make(ask));
   }
 
-  /** What is under way ends soon, and nobody hears of it. */
+  /** Aborts the checks in progress. Their outcomes are ignored. */
   stop(): void {
     this.#isStopped = true;
     for (const late of this.#underWay) late.abort();
@@ -89,7 +89,10 @@ export class Checker {
     }
   }
 
-  /** Most servers in a network of their own are reached from the machine; it costs a program to ask the others. */
+  /**
+   * Probes from the host if possible. Otherwise probes from the task's network namespace, which requires a helper
+   * process.
+   */
   async #server(asked: AskedServer, timeoutMs: number, late: AbortSignal): Promise<Outcome> {
     const { probes, networks } = this.#options;
     const { network, ...question } = asked;
@@ -99,7 +102,7 @@ export class Checker {
       return await probes.ask({ ...question, host: address }, late);
     }
     const joined = await networks.find(owner);
-    if (joined === null) return { kind: "not-made", why: "the task's network is not there" };
+    if (joined === null) return { kind: "not-made", why: "the task's network does not exist" };
     return await probes.askInside(joined.namespace, question, timeoutMs);
   }
 
@@ -118,7 +121,9 @@ export class Checker {
     }
   }
 
-  /** Its time begins when it runs: a machine that is busy launching others is no fault of the task. */
+  /**
+   * The timeout starts when the command is running, so that a machine busy with other launches does not fail the check.
+   */
   async #command(
     order: ContainerOrder,
     late: AbortSignal,
@@ -127,7 +132,7 @@ export class Checker {
     const { containers } = this.#options;
     const { path } = order;
     const launched = containers.call({ do: "launch", order });
-    // It may have ended, and be forgotten, before its launch is known here.
+    // Start waiting now: the command may exit, and its record be removed, before the launch response arrives.
     const ended = containers.call({ do: "wait", path });
     const { status, text } = await launched;
     if (status !== 200) return await this.#notLaunched(await ended, text);
@@ -149,7 +154,10 @@ export class Checker {
     return { kind: "nothing", why: text };
   }
 
-  /** A task that is about to end takes its checks with it, and its servers. That has not failed of which the end is told by then. */
+  /**
+   * Delays a failure. An exiting task also kills its checks and servers; if its exit is reported during the delay, the
+   * failure is ignored.
+   */
   #doubt(): Promise<void> {
     return pause(this.#options.clock, CHECK_DOUBT_MS);
   }

@@ -1,6 +1,6 @@
-// Checks of tasks, for which the agent stands in for Mesos' own executors: when each is made, and what its outcome means for the
-// task. What has been told is on the task's record, so that nothing is told again after a restart of the agent. Tasks
-// of custom executors are checked by those.
+// Schedules task checks and health checks and applies their outcomes, as Mesos' built-in executors do. Reported results
+// are checkpointed with the task, so that they are not reported again after an agent restart. Custom executors check
+// their own tasks.
 import type { CheckInfo, CheckStatusInfo, CommandInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { uuidFrom } from "../../kernel/random.ts";
@@ -17,7 +17,7 @@ import { checkTerms, type HealthTerms, healthTerms, type Question, type Terms } 
 
 const PURPOSES: readonly Purpose[] = ["health", "check"];
 
-/** The task has begun to run. */
+/** Schedules the first checks of a task that has started running. */
 export function beginChecks(core: Core, { containerId }: ContainerRecord, task: TaskRecord): void {
   for (const purpose of PURPOSES) {
     const terms = termsOf(task, purpose);
@@ -28,7 +28,7 @@ export function beginChecks(core: Core, { containerId }: ContainerRecord, task: 
   }
 }
 
-/** After a restart of the agent: not all of them at once. */
+/** Reschedules checks after an agent restart, with jitter so that they do not all run at once. */
 export function resumeChecks(core: Core, { containerId }: ContainerRecord): void {
   for (const task of tasksIn(core, containerId)) {
     for (const purpose of PURPOSES) {
@@ -41,7 +41,7 @@ export function resumeChecks(core: Core, { containerId }: ContainerRecord): void
   }
 }
 
-/** When the deadline `health:<id>` or `check:<id>` has passed. */
+/** Called when the deadline `health:<id>` or `check:<id>` expires. */
 export function checkDue(core: Core, container: ContainerRecord, purpose: Purpose): void {
   const task = checkedTask(core, container);
   const terms = task === null ? null : termsOf(task, purpose);
@@ -51,15 +51,15 @@ export function checkDue(core: Core, container: ContainerRecord, purpose: Purpos
   perform(core, { do: "ask", id, purpose, asked, timeoutMs: terms.timeoutMs });
 }
 
-/** Nothing follows of the check of a task that is being killed, or is over. */
+/** Applies a check's outcome. Ignored if the task is being killed or has terminated. */
 export function checked(core: Core, id: ContainerId, purpose: Purpose, outcome: Outcome): void {
   const container = core.containers.get(id);
   const task = container === undefined ? null : checkedTask(core, container);
   if (container === undefined || task === null) return;
   plan(core, id, purpose, termsOf(task, purpose)?.intervalMs ?? 0);
   if (outcome.kind === "not-made") {
-    // Of a thousand tasks, as often as they are checked: a runtime that is away is said elsewhere.
-    core.tracer.debug("check not made", { task: task.taskId, purpose, why: outcome.why });
+    // Debug level: this can repeat at every check of a thousand tasks, and an unavailable runtime is logged elsewhere.
+    core.tracer.debug("check skipped", { task: task.taskId, purpose, why: outcome.why });
     return;
   }
   const { health_check, check } = task.info;
@@ -100,7 +100,7 @@ function takeHealth(
   const reason = "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED";
   const count = `${health.failures} of ${terms.failuresMax}`;
   const message = wrong === null ? {} : { message: `Health check failed (${count}): ${wrong}` };
-  // One that could not be told is told with the next check.
+  // If the update was dropped, the next check reports the change.
   if (!tell(core, container, task, { reason, ...message })) {
     task.checks = { ...before, failures: health.failures };
   }
@@ -121,7 +121,7 @@ function takeResult(
   if (!isTold) task.checks = before;
 }
 
-/** With all that is known of the task's checks, whichever of them it is about. */
+/** Sends a status update that carries the latest results of both the health check and the general check. */
 function tell(
   core: Core,
   container: ContainerRecord,
@@ -150,7 +150,7 @@ function askedOf(core: Core, container: ContainerRecord, question: Question): As
   return { ...rest, ...placeOf(container, protocol) };
 }
 
-/** As in Mesos, whom it runs as and files for it do not count. */
+/** As in Mesos, a check command's user and URIs are ignored. */
 function inContainer({ uris: _files, user: _user, ...command }: CommandInfo): CommandInfo {
   return command;
 }

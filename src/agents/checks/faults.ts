@@ -1,10 +1,10 @@
-// What of a task's checks cannot be done, in the words of Mesos where Mesos refuses it too.
+// Validates a task's check and health check. Uses Mesos' messages for the errors that Mesos also rejects.
 import type { CheckInfo, CommandInfo, HealthCheck, TaskInfo } from "../../contract/types.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import { faultOfCommand } from "../runtimes/check-spec.ts";
 import { wordsOf } from "../wishes/command.ts";
 
-/** @param spec of the container that is to be checked */
+/** @param spec of the container to check */
 export function faultOfChecks(
   { health_check, check }: Pick<TaskInfo, "health_check" | "check">,
   spec: Pick<ContainerSpec, "environment">,
@@ -59,10 +59,10 @@ function faultOfHttp({ path, ...http }: NonNullable<HealthCheck["http"]>, what: 
 }
 
 function faultOfPort(port: number): string | null {
-  return port >= 1 && port <= 65_535 ? null : `there is no port ${port}`;
+  return port >= 1 && port <= 65_535 ? null : `invalid port ${port}`;
 }
 
-/** Not a number is no time either. */
+/** Also rejects NaN. */
 function faultOfTimes(check: HealthCheck | CheckInfo): string | null {
   const times = {
     delay_seconds: check.delay_seconds,

@@ -1,20 +1,20 @@
-// When a task is healthy, and what follows when it is not: a pure machine that is told what came of each check. A task
-// that becomes healthy is told once, each failure that counts is told, and after so many in a row it is to end.
+// The health state machine: a pure function of each health check's outcome. Becoming healthy is reported once, every
+// counted failure is reported, and too many consecutive failures kill the task.
 import type { CheckStatusInfo } from "../../contract/types.ts";
 import type { HealthTerms } from "./terms.ts";
 
 export interface Health {
-  /** As it was last told; left out if it never was. */
+  /** The last reported health; absent until the first report. */
   readonly healthy?: boolean;
-  /** That count, in a row. */
+  /** Consecutive failures, not counting those in the grace period. */
   readonly failures: number;
 }
 
-/** What a task's checks have come to, as it is kept on its record. */
+/** The state of a task's checks, as checkpointed with the task. */
 export interface TaskChecks extends Health {
-  /** Steady clock: when the task began to run. */
+  /** When the task started running, on the steady clock. */
   readonly sinceMs: number;
-  /** Of its generic check, as it was last told; left out if there was none. */
+  /** The last reported result of the general check, if any. */
   readonly result?: CheckStatusInfo;
 }
 
@@ -24,7 +24,7 @@ export interface Judgement {
   readonly mustEnd: boolean;
 }
 
-/** @param ageMs since the task began to run */
+/** @param ageMs time since the task started running */
 export function judge(
   before: Health,
   isWell: boolean,

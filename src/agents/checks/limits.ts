@@ -1,17 +1,20 @@
-// Every limit of checks, with its unit in its name.
+// Limits for checks. Each name includes its unit.
 
-/** A check begins no sooner than so long after the one before it ended, whatever its task says. */
+/** Minimum time from the end of one check to the start of the next, regardless of the task's interval. */
 export const CHECK_INTERVAL_MS_MIN = 100;
-/** A check that takes longer has failed, also where its task gives it no time-out. */
+/** A check that takes longer fails, even if the task sets no timeout. */
 export const CHECK_TIMEOUT_MS_MAX = 3_600_000;
-/** Between the beginnings of two checks on an agent: those of tasks that were launched together do not stay together. */
+/**
+ * Minimum time between the starts of two checks on an agent. Spreads out the checks of tasks that were launched
+ * together.
+ */
 export const CHECK_GAP_MS = 2;
-/** Of the body of an answer to an HTTP check; the rest is not waited for. Bytes. */
+/** Maximum size of an HTTP check's response body that is read. The rest is discarded. */
 export const CHECK_BODY_BYTES_MAX = 64 * 1024;
 /**
- * A check that was cut short or refused was so by the end of its task, perhaps: it has failed if the task still runs so long after.
- * Milliseconds.
+ * A killed check or a refused connection may be caused by the task's exit. It counts as a failure only if the task is
+ * still running after this delay.
  */
 export const CHECK_DOUBT_MS = 500;
-/** A server on this machine that has not taken a connection by then is asked from within its network. Milliseconds. */
+/** Connect timeout for probing from the host. After it, the server is probed from inside its network namespace. */
 export const CHECK_REACH_MS = 1_000;

@@ -1,4 +1,4 @@
-// Asks servers of tasks over the network, at the address that it is given and nowhere else.
+// HTTP and TCP probes. A probe connects only to the address that it is given.
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request as requestSecure } from "node:https";
@@ -13,7 +13,7 @@ import type { InsideOrder, ServerQuestion } from "./question.ts";
 
 type HttpQuestion = Extract<ServerQuestion, { readonly kind: "http" }>;
 
-/** Absolute, also in a packed installation. */
+/** The helper program's absolute location, which is also valid in an installed package. */
 const INSIDE = new URL("./probe-inside.ts", import.meta.url);
 
 export const networkProbes: Probes = {
@@ -38,7 +38,7 @@ async function askHttp({ scheme, host, port, path }: HttpQuestion, signal: Abort
     agent: false,
     headers: { Accept: "*/*", "User-Agent": "tepui-check" },
     rejectUnauthorized: false,
-    // Only the status counts, and small servers are sloppy.
+    // Only the status code matters, and minimal servers often send malformed headers.
     insecureHTTPParser: true,
   });
   request.on("error", () => undefined);
@@ -66,7 +66,7 @@ async function askTcp(
   }
 }
 
-/** Servers that are cut off in their answer complain. */
+/** Reads the body, because servers log errors when a client disconnects mid-response. */
 async function readBody(response: IncomingMessage): Promise<void> {
   let bytes = 0;
   for await (const chunk of response) {
@@ -75,7 +75,7 @@ async function readBody(response: IncomingMessage): Promise<void> {
   }
 }
 
-/** What cannot stand in a request's first line is escaped, and what browsers keep to themselves left out. */
+/** Strips the fragment and escapes the characters that are not allowed in a request line. */
 function wordOf(path: string): string {
   return path.replace(/#.*$/su, "").replace(/[^\x21-\x7e]+/gu, encodeURIComponent);
 }

@@ -1,19 +1,19 @@
-// What came of a check, and how it is told.
+// The outcome of a check, and its conversion to a failure message or a CheckStatusInfo.
 import type { CheckInfo, CheckStatusInfo } from "../../contract/types.ts";
 
 export type Outcome =
   | { readonly kind: "command"; readonly exitCode: number }
   | { readonly kind: "http"; readonly statusCode: number }
   | { readonly kind: "tcp"; readonly succeeded: boolean }
-  /** It took too long, or there was no answer of use. */
+  /** The check timed out or got no usable response. */
   | { readonly kind: "nothing"; readonly why: string }
-  /** It could not be made, for which the task cannot be blamed. */
+  /** The check could not be run, through no fault of the task. */
   | { readonly kind: "not-made"; readonly why: string };
 
 const HTTP_OK = 200;
 const HTTP_BAD_REQUEST = 400;
 
-/** Null if the task is well, else what is wrong. */
+/** Returns why the health check failed, or null if it passed. */
 export function complaint(outcome: Exclude<Outcome, { kind: "not-made" }>): string | null {
   switch (outcome.kind) {
     case "command":
@@ -29,7 +29,7 @@ export function complaint(outcome: Exclude<Outcome, { kind: "not-made" }>): stri
   }
 }
 
-/** Of a check that has no result: its kind is told, and nothing of it. */
+/** The status of a check without a result: only the type is set. */
 export function emptyResult({ type = "COMMAND" }: CheckInfo): CheckStatusInfo {
   if (type === "HTTP") return { type, http: {} };
   return type === "TCP" ? { type, tcp: {} } : { type, command: {} };

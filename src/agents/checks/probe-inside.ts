@@ -1,5 +1,5 @@
-// A program of its own, run in the network of a task: asks a server there. The question comes on standard input, the outcome goes to
-// standard output.
+// A helper program that probes a server from inside a task's network namespace. It reads the request from stdin and
+// writes the outcome to stdout.
 import { text } from "node:stream/consumers";
 import { networkProbes } from "./network-probes.ts";
 import type { Outcome } from "./outcome.ts";

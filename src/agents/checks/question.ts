@@ -1,8 +1,8 @@
-// What is asked of whom by a check that is due.
+// The probe that a due check runs, with its resolved target.
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerOrder } from "../container-orders.ts";
 
-/** Of the two checks that a task may have. */
+/** A task can have one health check and one general check. */
 export type Purpose = "health" | "check";
 
 export type Asked =
@@ -20,14 +20,14 @@ export type ServerQuestion = {
   | { readonly kind: "tcp" }
 );
 
-/** The one in which the server is, where that is not the machine's. */
+/** The server's network, if it is not the host network. */
 export interface OwnNetwork {
   readonly owner: ContainerId;
-  /** By which the machine may reach it; null if it has none there. */
+  /** The address at which the host may reach the server, or null if there is none. */
   readonly address: string | null;
 }
 
-/** For the program that asks in another network. */
+/** The input of namespace-probe.ts. */
 export interface InsideOrder {
   readonly question: ServerQuestion;
   readonly timeoutMs: number;

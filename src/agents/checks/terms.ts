@@ -1,4 +1,4 @@
-// What a task asks to be checked by, in one form for health checks and generic ones, with Mesos' defaults.
+// Converts a HealthCheck or a CheckInfo to a common configuration, with Mesos' defaults.
 import type { CheckInfo, CommandInfo, HealthCheck, NetworkInfoProtocol } from "../../contract/types.ts";
 import { CHECK_INTERVAL_MS_MIN, CHECK_TIMEOUT_MS_MAX } from "./limits.ts";
 
@@ -23,9 +23,9 @@ export interface Terms {
 }
 
 export interface HealthTerms extends Terms {
-  /** From the start of the task: until then failures do not count, unless it has been healthy. */
+  /** Grace period from the start of the task. Failures in it are ignored until the first success. */
   readonly graceMs: number;
-  /** In a row: then the task is killed. */
+  /** Consecutive failures after which the task is killed. */
   readonly failuresMax: number;
 }
 
@@ -36,7 +36,7 @@ const GRACE_SECONDS = 10;
 const FAILURES_MAX = 3;
 const MS_PER_SECOND = 1_000;
 
-/** Of a check that can be made: others have been refused, see faults.ts. */
+/** The check must have passed validation (validation.ts). */
 export function healthTerms(check: HealthCheck): HealthTerms {
   return {
     ...timesOf(check),
@@ -69,7 +69,7 @@ function checkQuestion({ type, command, http, tcp }: CheckInfo): Question {
   return { kind: "command", command: command?.command ?? {} };
 }
 
-/** No time-out is said by a zero. */
+/** A timeout of zero means no timeout. */
 function timesOf(check: CheckInfo | HealthCheck): Omit<Terms, "question"> {
   const timeoutMs = (check.timeout_seconds ?? TIMEOUT_SECONDS) * MS_PER_SECOND;
   const intervalMs = (check.interval_seconds ?? INTERVAL_SECONDS) * MS_PER_SECOND;

@@ -1,4 +1,4 @@
-// What the agent's HTTP side is made of, and what each of its handlers may use.
+// The options of the agent's HTTP server, and the context that its handlers receive.
 import type { IncomingMessage } from "node:http";
 import type { Need } from "../../access/gate.ts";
 import { type FileShelf, loneFile, shelfOf } from "../../contract/file-shelf.ts";
@@ -20,44 +20,44 @@ export interface AgentHttpOptions {
   readonly tracer: Tracer;
   /** Address to listen on. */
   readonly host: string;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   /** Plain HTTP if left out. */
   readonly tls?: TlsPort;
-  /** The agent's work folder, for files of sandboxes. */
+  /** The agent's work directory, from which sandbox files are served. */
   readonly workDirectory: string;
-  /** Path of the file that the agent's log lines go to, shown as OWN_LOG; left out if there is none. */
+  /** Path of the agent's log file, if it has one. Served as AGENT_LOG_PATH. */
   readonly logFile?: string;
-  /** `host` or `host:port` that the agent was given for itself and its masters. */
+  /** The configured addresses of the agent and its masters, as `host` or `host:port`. */
   readonly ownNames?: readonly string[];
-  /** Further hosts under which browsers may come, and whose pages may call: `--allowed-hosts`. */
+  /** Additional hosts that are accepted in the Host and Origin headers: `--allowed-hosts`. */
   readonly allowedHosts?: readonly AllowedHost[];
-  /** The settings by their names, for everybody who may ask; none if left out. */
+  /** The agent's flags by name, as served to authorized clients; none if omitted. */
   readonly flags?: Readonly<Record<string, string>>;
-  /** Who may do what; everybody everything if left out. */
+  /** Authentication and authorization. If omitted, every request is allowed. */
   readonly access?: AgentAccess;
-  /** Without it the log says always as much. */
+  /** Controls the log level. If omitted, the level cannot be changed. */
   readonly verbosity?: Verbosity;
 }
 
 export interface AgentApi extends AgentHttpOptions {
   readonly flags: Readonly<Record<string, string>>;
   readonly verbosity: Verbosity;
-  /** What whoever asks may see. */
+  /** The files that the client may read. */
   readonly files: FileShelf;
   readonly exposer: Exposer;
   readonly calls: CallTimes;
-  /** Whoever asks; null where nobody asks who that is. */
+  /** The requesting client; null if access control is disabled. */
   readonly visitor: Visitor | null;
-  /** Aborted when the container has ended. */
+  /** Returns a signal that aborts when the container exits. */
   endOf(path: ContainerPath): AbortSignal;
   /** Wall clock. */
   readonly startedMs: number;
-  /** A request that may go on for as long as its client likes. */
+  /** Exempts a streaming request from the request timeout. */
   letLast(request: IncomingMessage): void;
 }
 
-/** By which callers know the agent's own log. */
+/** The virtual path of the agent's log in the files API. */
 export const OWN_LOG = "/slave/log";
 
 export function apiOf(options: AgentHttpOptions, letLast: AgentApi["letLast"]): AgentApi {
@@ -74,7 +74,7 @@ export function apiOf(options: AgentHttpOptions, letLast: AgentApi["letLast"]): 
   return { flags: {}, verbosity: UNCHANGING, ...options, ...rest };
 }
 
-/** The same for one who was let in. */
+/** Returns the context for one admitted client, restricted to the files that it may read. */
 export function apiFor(api: AgentApi, visitor: Visitor): AgentApi {
   const may = (permission: Need["permission"], subject: Need["subject"]): boolean =>
     visitor.refusal([{ permission, subject }]) === null;

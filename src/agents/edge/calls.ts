@@ -1,4 +1,5 @@
-// An endpoint that takes calls: reads each, holds it against its row of the table, and has it carried out.
+// A generic endpoint for v1 API calls: decodes a call, validates and authorizes it against its row in the call table,
+// and runs its handler.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { CallRow } from "../../contract/agent-calls.ts";
@@ -19,31 +20,31 @@ import { STREAM_BUFFERED_BYTES_MAX } from "../limits.ts";
 import type { AgentApi } from "./api.ts";
 import { BadRecord, type Form, formOfAnswer, RECORDS_TYPE, type ReadCall, readCall } from "./reading.ts";
 
-/** A call that is well formed, and the ways to go on with it beside a plain answer. */
+/** A validated call, with the means to stream the request or the response. */
 export interface Exchange<Call> {
   readonly call: Call;
-  /** For a call that is the first of a stream: what the client sends next, until it ends that or goes. */
+  /** For a streaming request, the messages after the first, until the client ends the request or disconnects. */
   readonly following: AsyncIterable<Call>;
-  /** Answers with a stream of such messages, beginning with the first that is sent. */
+  /** Creates a streaming response. The headers are sent with the first message. */
   stream<Message>(
     type: MessageType<Message>,
     headers?: Readonly<Record<string, string | number>>,
   ): MessageStream<Message>;
-  /** Aborted when the client has gone or has its whole answer. */
+  /** Aborts when the client disconnects or the response is complete. */
   readonly over: AbortSignal;
 }
 
 export interface MessageStream<Message> {
   /** Unique in this process. */
   readonly id: string;
-  /** A client that takes too little of what there is is cut off. */
+  /** Disconnects a client that reads too slowly. */
   send(message: Message): void;
-  /** Resolves when the client can take more: for what may be held back. */
+  /** Resolves when the write buffer has drained, for senders that can apply backpressure. */
   drained(): Promise<void>;
   close(): void;
 }
 
-/** A message, a status with words, or null where the answer is a stream. */
+/** A response message, an HTTP status with a text, or null if the response is streamed. */
 export type Answer<Response> = Response | Refusal | null;
 
 export type Handler<Call, Response> = (
@@ -56,14 +57,14 @@ export interface Endpoint<Type extends string, Call, Response> {
   readonly handlers: { readonly [Each in Type]: Handler<Call, Response> };
   readonly call: MessageType<Call>;
   readonly response: MessageType<Response>;
-  /** As errors call it, and as metrics do. */
+  /** `name` appears in error messages, `api` in metrics. */
   readonly name: string;
   readonly api: "executor" | "operator";
-  /** The call without what its type does not name; all of it if left out. */
+  /** Strips the fields that do not belong to the call's type. If omitted, the call is used as is. */
   readonly meant?: (call: Call) => Call;
-  /** What else may be wrong with a call, after its type. */
+  /** Additional validation after the type check. Returns the error, or null. */
   readonly fault?: (call: Call) => string | null;
-  /** Why whoever makes the call may not; null if it may. */
+  /** Returns the rejection if the client may not make the call, or null. */
   readonly refusal: (api: AgentApi, row: CallRow<Type>, call: Call) => Refusal | null;
 }
 
@@ -83,7 +84,7 @@ export async function serveCall<Type extends string, Call extends Typed<Type>, R
   else refuse(response, refusal);
 }
 
-/** Null where the answer is on its way. */
+/** Returns the rejection to send, or null if the response has been started. */
 async function carryOut<Type extends string, Call extends Typed<Type>, Response extends object>(
   endpoint: Endpoint<Type, Call, Response>,
   api: AgentApi,
@@ -118,7 +119,7 @@ function seen<Response>(
 
 const PLAIN: Form = { encoding: "json", isRecords: false };
 
-/** What the call has to be, in the order in which Mesos looks at it. */
+/** Validates the call in the same order as Mesos, and returns its row. */
 function rowOf<Type extends string, Call extends Typed<Type>, Response>(
   { rows, name, fault }: Endpoint<Type, Call, Response>,
   { call, isStream }: ReadCall<Call>,
@@ -135,12 +136,12 @@ function rowOf<Type extends string, Call extends Typed<Type>, Response>(
   if (more !== null) return invalid(more);
   if ((row.body === "records") === isStream) return ok(row);
   const text = isStream
-    ? `${type} is a call of its own, not the first of a stream (${RECORDS_TYPE})`
-    : `${type} is the first message of a stream: expecting 'Content-Type' of ${RECORDS_TYPE}`;
+    ? `${type} is not a streaming call and cannot be sent as ${RECORDS_TYPE}`
+    : `${type} is a streaming call: expecting 'Content-Type' of ${RECORDS_TYPE}`;
   return err({ status: 415, text });
 }
 
-/** What cannot be read of a stream is the client's to know, if it can still be told. */
+/** Converts a malformed record in a request stream to a 400 response. */
 async function inWords<Value>(work: () => Value | Promise<Value>): Promise<Value | Refusal> {
   try {
     return await work();
@@ -165,7 +166,7 @@ function exchangeOf<Call>(
   };
 }
 
-/** RecordIO in the body of an answer without end. */
+/** A streaming response in RecordIO format. */
 class ResponseStream<Message> implements MessageStream<Message> {
   readonly id = randomUUID();
   readonly #response: ServerResponse;

@@ -1,4 +1,4 @@
-// The calls for containers that callers launch themselves, in the old and the new form of each.
+// Handlers for the container calls. Each serves both the current call and its deprecated *_NESTED_CONTAINER form.
 import type {
   AgentCall,
   AgentResponse,
@@ -16,7 +16,7 @@ type ContainerAnswer = Promise<Answer<AgentResponse>>;
 const SIGTERM = 15;
 const SIGKILL = 9;
 
-/** From the outermost on. */
+/** Converts a ContainerID to a path that starts at the root container. */
 export function pathOf({ value, parent }: ContainerID): ContainerPath {
   return parent === undefined ? [value] : [...pathOf(parent), value];
 }
@@ -49,7 +49,7 @@ export async function waitContainer({ agent }: AgentApi, { call }: Exchange<Agen
     : { type: "WAIT_NESTED_CONTAINER", wait_nested_container: ended };
 }
 
-/** As of wait(2), as everywhere in Mesos. */
+/** As everywhere in Mesos, `exit_status` is a wait(2) status. */
 function endOf({ exit }: ExecutorReply): AgentResponseWaitContainer {
   if (exit === undefined) return {};
   const { waitStatus, reason, message } = exit;
@@ -70,7 +70,7 @@ export async function killContainer(
   if (signal !== SIGTERM && signal !== SIGKILL) {
     return {
       status: 400,
-      text: `Signal ${signal}: this agent sends ${SIGTERM} (SIGTERM) and ${SIGKILL} (SIGKILL)`,
+      text: `Unsupported signal ${signal}: expecting ${SIGTERM} (SIGTERM) or ${SIGKILL} (SIGKILL)`,
     };
   }
   const name = signal === SIGTERM ? "SIGTERM" : "SIGKILL";

@@ -1,12 +1,13 @@
-// Who looks on while a container runs hears of its end, and costs nothing once gone: the agent is asked once for all of them.
+// Notifies attached clients of a container's exit. All clients share one wait call, so a disconnected client leaves
+// nothing behind.
 import type { Agent } from "../agent-types.ts";
 import type { ContainerPath } from "../container-orders.ts";
 
-/** @returns a function that gives a signal, aborted when the container has ended or there is none */
+/** @returns a function whose signal aborts when the container exits or does not exist */
 export function containerEnds({ containers }: Agent): (path: ContainerPath) => AbortSignal {
   const ends = new Map<string, AbortSignal>();
   return (path) => {
-    // Ids hold no slash.
+    // Ids cannot contain a slash.
     const name = path.join("/");
     const known = ends.get(name);
     if (known !== undefined) return known;

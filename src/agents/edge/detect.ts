@@ -1,29 +1,29 @@
-// What this machine has to offer, as Mesos' agent finds it when nothing is configured, and what it is called.
+// Detects the machine's hostname, address and resources, with the same defaults as a Mesos agent.
 import { statfs } from "node:fs/promises";
 import { availableParallelism, hostname, networkInterfaces, totalmem } from "node:os";
 import type { Resource } from "../../contract/types.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
-/** Left to the system on machines that have twice as much. Megabytes; also the unit of the disk's reserve. */
+/** Memory reserved for the system, on machines that have at least twice as much. */
 const MEM_RESERVE_MB = 1024;
 const DISK_RESERVE_MB = 5 * 1024;
-/** When the file system cannot be asked. Megabytes. */
+/** Used if the file system's size cannot be read. */
 const DISK_FALLBACK_MB = 10 * 1024;
 const DEFAULT_PORTS = { begin: 31_000, end: 32_000 };
 
 export interface DetectedMachine {
   readonly hostname: string;
-  /** An IPv4 address of this machine, else an IPv6 address, `127.0.0.1` if it has no other. */
+  /** The first external IPv4 address, else the first external IPv6 address, else `127.0.0.1`. */
   readonly ip: string;
   readonly cpus: number;
   readonly memMb: number;
   readonly diskMb: number;
   readonly ports: { readonly begin: number; readonly end: number };
-  /** Left out for none. */
+  /** Absent if there are none. */
   readonly gpus?: number;
 }
 
-/** @param workFolder an existing folder on the file system whose space is offered */
+/** @param workDir an existing directory on the file system whose space is offered */
 export async function detectMachine(workFolder: string): Promise<DetectedMachine> {
   return {
     hostname: hostname(),
@@ -46,7 +46,7 @@ export function detectedResources(machine: DetectedMachine): readonly Resource[]
   ];
 }
 
-/** All but the reserve, or half of a machine that has less than twice the reserve. */
+/** Subtracts the reserve, or returns half if the total is less than twice the reserve. */
 function withoutReserve(totalMb: number, reserveMb: number): number {
   return totalMb > 2 * reserveMb ? totalMb - reserveMb : Math.floor(totalMb / 2);
 }
@@ -62,7 +62,7 @@ async function diskMb(folder: string): Promise<number> {
 
 function firstAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  // An address of one link (fe80::) means nothing without the name of a network card.
+  // A link-local address (fe80::) is unusable without an interface name.
   const outside = all.filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
   return (outside.find(({ family }) => family === "IPv4") ?? outside[0])?.address ?? "127.0.0.1";
 }

@@ -1,16 +1,17 @@
-// Empties a folder that somebody else has filled: links, names that change while we look, trees of any depth. Everything
-// is done relative to folders that are held open, and no link is followed.
+// Empties a directory whose contents are untrusted: symlinks, concurrent renames, trees of any depth. All operations
+// are relative to open directory handles, and symlinks are never followed.
 import { constants } from "node:fs";
 import { type FileHandle, open, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { VOLUME_EMPTYING_ROUNDS_MAX } from "../limits.ts";
 
 const FOLDER_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
-/** A folder that is moved up to be emptied gets this name and a number. */
+/** Name prefix for a nested directory that is moved to the top level to be emptied. */
 const MOVED_PREFIX = ".tepui-removed-";
 
 /**
- * A folder in it is emptied by moving its folders up here, so that no more than two are open, however deep the tree is, and
- * no path is walked. What is left after a failure can be removed by another call. Durable when it resolves.
+ * Nested directories are moved to the top level before they are emptied, so at most two directories are open and no
+ * deep path is resolved. After a failure, another call removes the rest. The result is durable when the promise
+ * resolves.
  */
 export async function emptyFolder(path: string): Promise<void> {
   const top = await open(path, FOLDER_FLAGS);
@@ -19,7 +20,7 @@ export async function emptyFolder(path: string): Promise<void> {
     for (let round = 0; (await readdir(folderPath(top))).length > 0; round++) {
       const removed = await removeEntries(emptying, top);
       if (removed === 0 || round >= VOLUME_EMPTYING_ROUNDS_MAX)
-        throw new Error("something in it cannot be removed");
+        throw new Error("an entry in the directory cannot be removed");
     }
     await top.sync();
   } finally {
@@ -29,12 +30,15 @@ export async function emptyFolder(path: string): Promise<void> {
 
 interface Emptying {
   readonly top: FileHandle;
-  /** Nothing on another device is touched: it is mounted here and somebody else's. */
+  /** Entries on another device are foreign mounts and are never touched. */
   readonly device: number;
   moved: number;
 }
 
-/** Names are bytes: not every one is a text. @returns how many were removed or moved */
+/**
+ * Handles names as bytes, because they need not be valid UTF-8.
+ * @returns the number of entries removed or moved
+ */
 async function removeEntries(emptying: Emptying, folder: FileHandle): Promise<number> {
   let removed = 0;
   for (const name of await readdir(folderPath(folder), { encoding: "buffer" })) {
@@ -55,13 +59,13 @@ async function removeEntry(emptying: Emptying, folder: FileHandle, path: Buffer)
   }
 }
 
-/** @param asFile why it could not be removed as a file */
+/** @param unlinkError the error from the attempt to remove it as a file */
 async function removeFolder(emptying: Emptying, path: Buffer, asFile: unknown): Promise<boolean> {
   const folder = await open(path, FOLDER_FLAGS).catch((error: unknown) => {
     throw hasCode(error, "ENOTDIR", "ELOOP") ? asFile : error;
   });
   try {
-    if ((await folder.stat()).dev !== emptying.device) throw new Error("something is mounted in it");
+    if ((await folder.stat()).dev !== emptying.device) throw new Error("the directory contains a mount point");
     await removeEntries(emptying, folder);
   } finally {
     await folder.close();
@@ -77,13 +81,13 @@ async function moveUp(emptying: Emptying, path: Buffer): Promise<boolean> {
       await rename(path, to);
       return true;
     } catch (error) {
-      // A name that the task has used, or one that is left of an earlier call.
+      // The name is taken by the task's data or by an earlier attempt: try the next one.
       if (!hasCode(error, "ENOTEMPTY", "EEXIST", "ENOTDIR")) throw error;
     }
   }
 }
 
-/** The opened folder itself, wherever it has been moved. */
+/** Returns a path that refers to the open directory even if it has been moved. */
 function folderPath(folder: FileHandle): string {
   return `/proc/self/fd/${folder.fd}`;
 }

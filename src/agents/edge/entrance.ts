@@ -1,5 +1,4 @@
-// What a request to the agent passes before its handler: who makes it, and what of the agent's that caller may touch. Without
-// access rules everybody may do everything.
+// Authentication and authorization of requests to the agent. Without access rules, every request is allowed.
 import type { IncomingMessage } from "node:http";
 import type { Acls } from "../../access/acls.ts";
 import type { Subject } from "../../access/actions.ts";
@@ -13,20 +12,20 @@ import { shownBy } from "../../contract/shown-proof.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentFacts } from "../views/facts.ts";
 
-/** As Mesos parts the agent's requests. */
+/** The authentication realms of a Mesos agent. */
 export type AgentRealm = "readonly" | "readwrite" | "executor";
 
 export interface AgentAccess {
-  /** Whether whoever comes has to say who it is. */
+  /** Whether each realm requires authentication. */
   readonly asks: Readonly<Record<AgentRealm, boolean>>;
   admit(shown: Shown, isAsked: boolean): Admission | Promise<Admission>;
   acls(): Acls | null;
 }
 
-/** Somebody at the door, with what the rules say of them. */
+/** An admitted client, with the authorization checks for its principal. */
 export class Visitor {
   readonly caller: Caller | null;
-  /** Whether executors have to show the tokens that they got. */
+  /** Whether executors must present their authentication tokens. */
   readonly asksExecutors: boolean;
   readonly #access: AgentAccess;
 
@@ -36,12 +35,15 @@ export class Visitor {
     this.asksExecutors = access.asks.executor;
   }
 
-  /** Why not; null if it may do all of this. */
+  /** Returns the rejection, or null if the client has all these permissions. */
   refusal(needs: readonly Need[]): Refusal | null {
     return denialOf(this.#access.acls(), this.caller, needs);
   }
 
-  /** The answer without what it may not see. @param name of the list, if it is one */
+  /**
+   * Removes from a response the objects that the client may not view.
+   * @param name the list's name, if the response is a list
+   */
   seen<Answer>(
     facts: AgentFacts,
     permissions: readonly Need["permission"][],
@@ -59,7 +61,7 @@ export class Visitor {
   }
 }
 
-const NOBODY_TO_ASK: Refusal = { status: 503, text: "No master can be asked at the moment who you are" };
+const NOBODY_TO_ASK: Refusal = { status: 503, text: "Cannot authenticate the request: no master is reachable" };
 
 export async function enter(
   access: AgentAccess,
@@ -77,7 +79,7 @@ export async function enter(
   });
 }
 
-/** Whose a framework on this agent is, also one that has ended. */
+/** Returns the authorization subject of an active or completed framework on this agent. */
 export function frameworkSubject({ frameworks, history }: AgentFacts, id: string): Subject | undefined {
   const info = frameworks.get(id) ?? history.frameworks().find((past) => past.info.id?.value === id)?.info;
   if (info === undefined) return undefined;
@@ -85,7 +87,7 @@ export function frameworkSubject({ frameworks, history }: AgentFacts, id: string
   return { user, ...(principal === undefined ? {} : { principal }), ...workloadsOf(info.name) };
 }
 
-/** Whose the files below a place are: of a framework's container, or of one that an operator has launched. */
+/** Returns the authorization subject for a sandbox path, of either a framework's container or a standalone one. */
 export function sandboxSubject(facts: AgentFacts, place: string): Subject {
   const [, frameworkId = "", executorId = "", containerId] =
     /\/frameworks\/([^/]+)(?:\/executors\/([^/]+)(?:\/runs\/([^/]+))?)?/.exec(place) ?? [];

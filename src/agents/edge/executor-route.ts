@@ -1,4 +1,4 @@
-// The calls of executors. Who may call is the supervisor's business.
+// The executor API endpoint. The supervisor checks that the executor is known and subscribed.
 import { EXECUTOR_CALLS, type ExecutorCallName } from "../../contract/agent-calls.ts";
 import type { Refusal } from "../../contract/http-replies.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -10,7 +10,7 @@ import type { AgentApi } from "./api.ts";
 import type { Answer, Endpoint, Exchange } from "./calls.ts";
 import type { Visitor } from "./entrance.ts";
 
-/** It gets no answers but statuses and the stream of its events. */
+/** Responses are only HTTP statuses and the event stream. */
 export const executorEndpoint: Endpoint<ExecutorCallName, ExecutorCall, ExecutorEvent> = {
   name: "Executor::Call",
   api: "executor",
@@ -28,14 +28,14 @@ export const executorEndpoint: Endpoint<ExecutorCallName, ExecutorCall, Executor
   },
 };
 
-/** One that runs and was launched before there were tokens, and so has none to show. */
+/** Whether a live executor was launched before tokens were enabled, and so has none to present. */
 export function hasTokenlessExecutors({ containers }: AgentFacts): boolean {
   return [...containers.values()].some(
     (each) => kindOf(each) === "executor" && each.hasToken !== true && each.phase !== "ended",
   );
 }
 
-/** A token is good for its own executor alone. */
+/** A token is valid only for the executor that it was issued to. */
 function executorRefusal(
   { caller, asksExecutors }: Visitor,
   facts: AgentFacts,
@@ -55,7 +55,7 @@ function executorRefusal(
   if (isItself || (caller === null && isOlder)) return null;
   return {
     status: 403,
-    text: "An executor has to show the token of its own container (MESOS_EXECUTOR_AUTHENTICATION_TOKEN)",
+    text: "An executor must present the token of its own container (MESOS_EXECUTOR_AUTHENTICATION_TOKEN)",
   };
 }
 

@@ -1,5 +1,5 @@
-// Files of sandboxes. Paths are those on disk, or virtual: /frameworks/F/executors/E/runs/latest/…. Nothing outside the
-// sandboxes is shown, whatever links a task has laid, and lays while we look.
+// Serves sandbox files by their real path or by a virtual one: /frameworks/F/executors/E/runs/latest/…. Nothing outside
+// the sandboxes is served, even if a task creates or swaps symlinks during a request.
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
@@ -7,10 +7,13 @@ import type { FileFault, FileShelf, ListedFile, OpenedFile } from "../../contrac
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { FILES_LISTED_MAX } from "../limits.ts";
 
-/** Whether somebody may see what is there. @param place where the kernel has it, below the work folder */
+/**
+ * Whether the client may read a path.
+ * @param realPath the resolved path, inside the work directory
+ */
 export type MaySee = (place: string) => boolean;
 
-/** @param workDirectory the agent's own */
+/** @param workDirectory the agent's work directory */
 export function sandboxShelf(workDirectory: string, maySee: MaySee = () => true): FileShelf {
   return {
     open: (path) => openFile(workDirectory, path, maySee),
@@ -31,7 +34,7 @@ async function openFile(
   return err(found.stats.isDirectory() ? "is-folder" : "missing");
 }
 
-/** In the order of their names, FILES_LISTED_MAX at the most. */
+/** Lists up to FILES_LISTED_MAX entries, sorted by name. */
 async function listFolder(
   workDirectory: string,
   wanted: string,
@@ -42,7 +45,7 @@ async function listFolder(
   if (!maySee(found.place)) return await forbidden(found);
   try {
     if (!found.stats.isDirectory()) return err("is-no-folder");
-    // By way of what was opened: the path may be another folder's by now.
+    // Read through the open handle: the path may refer to another directory by now.
     const folder = `/proc/self/fd/${found.handle.fd}`;
     const names = (await readdir(folder)).sort().slice(0, FILES_LISTED_MAX);
     const owners = await readOwners();
@@ -68,12 +71,12 @@ interface Found {
   readonly place: string;
 }
 
-/** Of tasks and executors, and of containers that operators launch outside of offers. */
+/** The directories that contain sandboxes: for tasks and executors, and for standalone containers. */
 const HOMES = ["slaves", "containers"] as const;
 
 async function firstWithin(workDirectory: string, wanted: string): Promise<Found | null> {
   for (const name of HOMES) {
-    // It may not be there yet.
+    // The directory may not exist yet.
     const home = await realpath(join(workDirectory, name)).catch(() => null);
     if (home === null) continue;
     for (const candidate of await candidates(home, wanted)) {
@@ -85,12 +88,12 @@ async function firstWithin(workDirectory: string, wanted: string): Promise<Found
 }
 
 /**
- * What counts is where the opened file is, as the kernel says it (agents run on Linux): any check by path, before or
- * after the opening, may look at something else than what was opened, because the task may swap a link in between.
+ * Opens the path, then asks the kernel where the open file is (agents run on Linux). A check by path, before or after
+ * the open, would be racy, because the task can swap a symlink in between.
  */
 async function openWithin(home: string, candidate: string): Promise<Found | null> {
   if (!(await isToBeOpened(candidate))) return null;
-  // Without waiting for a writer, should it have become a pipe.
+  // O_NONBLOCK avoids waiting for a writer if the path has been replaced by a FIFO.
   const handle = await open(candidate, constants.O_RDONLY | constants.O_NONBLOCK).catch(() => null);
   if (handle === null) return null;
   try {
@@ -105,7 +108,7 @@ async function openWithin(home: string, candidate: string): Promise<Found | null
   return null;
 }
 
-/** Asked first, since the opening of a device can have effects. */
+/** Checked before opening, because opening a device can have side effects. */
 async function isToBeOpened(path: string): Promise<boolean> {
   return stat(path).then(
     (found) => found.isFile() || found.isDirectory(),
@@ -113,13 +116,13 @@ async function isToBeOpened(path: string): Promise<boolean> {
   );
 }
 
-/** A virtual path names no agent: every id this agent ever had may hold it. */
+/** A virtual path contains no agent id, so every id that this agent has had is tried. */
 async function candidates(home: string, wanted: string): Promise<string[]> {
   if (!wanted.startsWith("/frameworks/")) return [wanted];
   return (await readdir(home)).map((agentId) => join(home, agentId, wanted));
 }
 
-/** Names as this machine has them. */
+/** Resolves user and group ids to this machine's names. */
 async function readOwners(): Promise<(stats: Stats) => { readonly user: string; readonly group: string }> {
   const [users, groups] = await Promise.all([namesIn("/etc/passwd"), namesIn("/etc/group")]);
   return ({ uid, gid }) => ({ user: users.get(uid) ?? String(uid), group: groups.get(gid) ?? String(gid) });

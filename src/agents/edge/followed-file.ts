@@ -1,11 +1,11 @@
-// What a task appends to a file, as it comes.
+// Follows a file as a task appends to it, like `tail -f`.
 import { watch } from "node:fs";
 import type { OpenedFile } from "../../contract/file-shelf.ts";
 import { FOLLOWED_FILE_LOOK_MS, FOLLOWED_PIECE_BYTES } from "../limits.ts";
 
 /**
- * From where it ends now, until the signal is aborted and all has been read. A file that was cut is read from its start.
- * Closes it in the end.
+ * Yields data from the file's current end until the signal aborts and everything has been read. A truncated file is
+ * read from the start again. Closes the file when done.
  */
 export async function* followed(
   { handle, size }: OpenedFile,
@@ -14,7 +14,7 @@ export async function* followed(
   const change = changesOf(handle.fd, ended);
   try {
     for (let offset = size; ; ) {
-      // Asked before the reading: what was written before the end is read yet.
+      // Checked before the read, so that data written before the abort is still delivered.
       const isLast = ended.aborted;
       const { buffer, bytesRead } = await handle.read(
         Buffer.alloc(FOLLOWED_PIECE_BYTES),
@@ -36,7 +36,7 @@ export async function* followed(
   }
 }
 
-/** The system may have no more watches to give, or say nothing: the file is looked at now and then, too. */
+/** Also polls, because inotify may be out of watches or miss a change. */
 function changesOf(fd: number, ended: AbortSignal): { next(): Promise<void>; stop(): void } {
   let wake: () => void = () => undefined;
   let isChanged = false;
@@ -63,7 +63,7 @@ function changesOf(fd: number, ended: AbortSignal): { next(): Promise<void>; sto
   };
 }
 
-/** By way of what was opened: the path may be another file's by now. */
+/** Watches through the file descriptor: the path may refer to another file by now. */
 function watchOpened(fd: number, tell: () => void) {
   try {
     const watcher = watch(`/proc/self/fd/${fd}`, { persistent: false }, tell);

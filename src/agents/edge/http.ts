@@ -1,5 +1,5 @@
-// The agent's HTTP server: the calls of executors and operators, and the older paths. Mesos' own prefix `/slave(1)` is
-// understood.
+// The agent's HTTP server: the executor API, the operator API and the legacy endpoints. Mesos' `/slave(1)` path prefix
+// is accepted.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type PathRow } from "../../contract/agent-calls.ts";
@@ -17,9 +17,9 @@ import { operatorEndpoint } from "./operator-calls.ts";
 import { PATH_HANDLERS } from "./paths.ts";
 
 export interface AgentHttp {
-  /** The port that was taken. */
+  /** The bound port. */
   readonly port: number;
-  /** Breaks every connection; executors subscribe again when the agent is back. */
+  /** Closes all connections. Executors subscribe again when the agent is back. */
   close(): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
   return { port, close: () => close(server) };
 }
 
-/** Until it ends: the next request of the connection is timed again. */
+/** Applies only until the request ends: the connection's next request has a timeout again. */
 function letLast(lasting: WeakSet<Socket>, request: IncomingMessage): void {
   const { socket } = request;
   lasting.add(socket);
@@ -113,7 +113,7 @@ const ROUTES = new Map(
   [EXECUTOR_PATH, OPERATOR_PATH, ...AGENT_PATHS.map(({ path }) => path)].map((path) => [path, path]),
 );
 
-/** The route that answers; what is none as it came. */
+/** Returns the matching route, or the request's path if none matches. */
 function pathOf(request: IncomingMessage): string {
   const path = (request.url ?? "/").split("?")[0] ?? "/";
   const own = path.replace(/^\/slave(\(1\)|%281%29)(?=\/)/, "");

@@ -1,4 +1,4 @@
-// The agent's metrics of this moment in their two forms, with what the machine says of itself.
+// The agent's metrics endpoints, in Mesos' and Prometheus' formats, including machine metrics.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { answerJson, beginAnswer, refuse } from "../../contract/http-replies.ts";
 import { diskSpace, machineFamilies, machineLoad } from "../../contract/metrics/machine.ts";
@@ -7,13 +7,13 @@ import { agentFamilies } from "../views/families.ts";
 import { metricsOf } from "../views/metrics.ts";
 import type { AgentApi } from "./api.ts";
 
-/** Under Mesos' names. */
+/** Returns the current metrics under Mesos' names. */
 export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeof metricsOf> {
   const isRegistered = agent.status().link.registered;
   return metricsOf(agent.facts, { uptimeMs: Date.now() - startedMs, isRegistered, machine: machineLoad() });
 }
 
-/** Everything is there at once, whatever `timeout` says. */
+/** `timeout` is validated but has no effect, because all values are available immediately. */
 export function metricsSnapshot(api: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
   const problem = problemOfTimeout(searchParams.get("timeout"));
@@ -21,7 +21,7 @@ export function metricsSnapshot(api: AgentApi, request: IncomingMessage, respons
   else answerJson(response, Object.fromEntries(currentMetrics(api)));
 }
 
-/** What Prometheus reads. */
+/** Serves the metrics in the Prometheus text format. */
 export async function metricsText(
   { agent, version, workDirectory, exposer, calls }: AgentApi,
   _request: IncomingMessage,

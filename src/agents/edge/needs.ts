@@ -1,4 +1,4 @@
-// What an operator's call touches on the agent, for the permissions that its row names.
+// Derives the permissions and authorization subjects that an operator API request requires.
 import { actionsOf, type Permission, type Subject } from "../../access/actions.ts";
 import type { Need } from "../../access/gate.ts";
 import { executorSubject } from "../../access/workloads.ts";
@@ -12,7 +12,7 @@ interface Row {
   readonly hides?: true;
 }
 
-/** Of files it shows only when they are opened whose they are: see file-calls.ts. */
+/** These permissions are checked when a file is opened, because only then is its owner known. */
 const BY_FILE: ReadonlySet<Permission> = new Set(["access_sandboxes", "access_mesos_logs"]);
 
 export function needsOf({ needs, hides }: Row, call: AgentCall, facts: AgentFacts): readonly Need[] {
@@ -38,14 +38,14 @@ export function needsOf({ needs, hides }: Row, call: AgentCall, facts: AgentFact
 
 export function needsOfPath({ path, needs, hides }: Row & { readonly path: string }): readonly Need[] {
   const asked = needs.filter((permission) => !BY_FILE.has(permission));
-  // Of a list only whether somebody may have it at all: what is in it is looked at one by one.
+  // For a filtered list, only access to the endpoint is checked here. Its items are authorized one by one.
   const whole = hides === true ? asked.filter((permission) => permission === "get_endpoints") : asked;
   return whole.map((permission) => ({ permission, subject: permission === "get_endpoints" ? { path } : {} }));
 }
 
 /**
- * Whether something is to run under another user than the container around it. Its processes have the executor's token, and
- * must not become root by it; root itself may choose.
+ * Whether the call launches a container as a different user than its parent. The parent's processes hold the executor's
+ * token and must not be able to become root with it. A parent that runs as root may choose any user.
  */
 export function wantsOtherUser(call: AgentCall, facts: AgentFacts): boolean {
   const wanted = userIn(call);
@@ -55,14 +55,14 @@ export function wantsOtherUser(call: AgentCall, facts: AgentFacts): boolean {
   return user !== "root" && user !== wanted;
 }
 
-/** Under whom the call wants something to run; undefined: as the container around it, or as the agent. */
+/** Returns the user that the call requests; undefined means the parent's user, or the agent's. */
 function userIn(call: AgentCall): string | undefined {
   const launch =
     call.launch_container ?? call.launch_nested_container ?? call.launch_nested_container_session;
   return launch?.command?.user;
 }
 
-/** The one that a call is about. */
+/** Returns the container that the call targets. */
 function containerIn(call: AgentCall): ContainerID | undefined {
   const parts = [
     call.launch_container ?? call.wait_container ?? call.kill_container ?? call.remove_container,
@@ -74,7 +74,7 @@ function containerIn(call: AgentCall): ContainerID | undefined {
   return parts.find((part) => part !== undefined)?.container_id;
 }
 
-/** It belongs to whom the outermost container around it belongs. */
+/** A container has the same owner as its root container. */
 function subjectOf(
   id: ContainerID,
   { ...facts }: AgentFacts,

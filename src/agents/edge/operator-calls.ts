@@ -1,5 +1,5 @@
-// The calls of operators: what carries each out. To add one is to write its handler and to name it here; how it is
-// read, what it needs and what it answers stand in its row of the table.
+// The handlers of the operator API. To add a call, write its handler and list it here. Its encoding, permissions and
+// response kind are defined by its row in the call table.
 import { AGENT_CALLS, type AgentCallName } from "../../contract/agent-calls.ts";
 import { versionInfoOf } from "../../contract/api-version.ts";
 import { listFiles, readPiece } from "../../contract/file-answers.ts";
@@ -66,7 +66,7 @@ const handlers: { readonly [Type in AgentCallName]: OperatorHandler } = {
   LAUNCH_NESTED_CONTAINER_SESSION: launchSession,
   ATTACH_CONTAINER_INPUT: attachInput,
   ATTACH_CONTAINER_OUTPUT: attachOutput,
-  /** The cluster has them: an agent is told what came of them. */
+  /** Operations are tracked by the master. The agent only receives their results. */
   GET_OPERATIONS: () => ({ type: "GET_OPERATIONS", get_operations: {} }),
   PRUNE_IMAGES: async ({ agent }, { call }) => {
     const excluded = call.prune_images?.excluded_images ?? [];
@@ -91,9 +91,12 @@ export const operatorEndpoint: Endpoint<AgentCallName, AgentCall, AgentResponse>
   },
 };
 
-const OTHER_USER = { status: 403, text: "An executor launches containers under its own user only" };
+const OTHER_USER = { status: 403, text: "An executor can launch containers only as its own user" };
 
-/** Who may make a call is asked about what it does: a container that another part names must count for neither. */
+/**
+ * Keeps only the field that matches the call's type, so that authorization and the handler cannot see different
+ * containers.
+ */
 function partsMeant(call: AgentCall): AgentCall {
   const part = call.type?.toLowerCase();
   return Object.fromEntries(Object.entries(call).filter(([name]) => name === "type" || name === part));

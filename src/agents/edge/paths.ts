@@ -1,4 +1,4 @@
-// The paths that are older than the calls, which web pages and scripts read (list (g)): a GET of each.
+// The legacy GET endpoints that predate the v1 API and that web UIs and scripts still read.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AgentPath } from "../../contract/agent-calls.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
@@ -46,7 +46,7 @@ function json(make: (api: AgentApi, query: URLSearchParams) => unknown): PathHan
     const { searchParams } = new URL(request.url ?? "/", "http://agent");
     const answer = await make(api, searchParams);
     const { visitor, agent } = api;
-    // Some answers are lists of containers.
+    // Some responses are top-level lists of containers.
     answerJson(response, visitor?.seen(agent.facts, VIEWS, answer, "containers") ?? answer);
   };
 }
@@ -69,7 +69,7 @@ function files(path: AgentPath): PathHandler {
   return (api, request, response) => filesRoute(api.files, path, request, response);
 }
 
-/** All, or those that the query names. */
+/** Lists all containers, or those that match the query. */
 async function containers({ agent }: AgentApi, query: URLSearchParams): Promise<readonly Json[]> {
   const shown = await shownContainers(agent.facts, {}, (id) => agent.usage(id));
   const isWanted = (name: string, value: string | undefined) => (query.get(name) ?? value) === value;
@@ -101,7 +101,7 @@ function usageJson(container: ShownContainer): Json {
   };
 }
 
-/** Virtual and real paths of the sandboxes that are known, and of the own log, with the real ones. */
+/** Maps the virtual and real paths of the known sandboxes and of the agent's log to their real paths. */
 function attachedFiles({ agent, logFile, visitor }: AgentApi): Readonly<Record<string, string>> {
   const { containers: live, history, frameworks, settings } = agent.facts;
   const past = [

@@ -1,5 +1,5 @@
-// From a request to the call in it: method, media types, size, message. A body is one message, or a stream of them
-// (RecordIO) of which the first is the call.
+// Decodes a call from an HTTP request, checking method, media types and size. The body is one message, or a RecordIO
+// stream whose first message is the call.
 import type { IncomingMessage } from "node:http";
 import { decodeJson, decodeProtobuf } from "../../contract/codec.ts";
 import { type Encoding, mediaTypes, type Refusal, wrongMethod } from "../../contract/http-replies.ts";
@@ -13,22 +13,22 @@ export const RECORDS_TYPE = "application/recordio";
 
 export interface ReadCall<Call> {
   readonly call: Call;
-  /** What comes after it; nothing after a call that is a body of its own. Throws a BadRecord. */
+  /** The remaining messages of a streaming request; otherwise empty. Iteration may throw BadRecordError. */
   readonly following: AsyncIterable<Call>;
   readonly isStream: boolean;
 }
 
-/** What a client sends in a stream cannot be read: the stream is over. */
+/** A record in a request stream is malformed, which ends the stream. */
 export class BadRecord extends Error {}
 
-/** How messages are written in one direction of an exchange. */
+/** The encoding of a request or a response. */
 export interface Form {
   readonly encoding: Encoding;
-  /** The media type names the framing, and a header of its own the messages. */
+  /** The media type is RecordIO, and a separate header gives the encoding of the messages. */
   readonly isRecords: boolean;
 }
 
-/** Null when the connection broke before the call was whole. */
+/** Returns null if the connection closed before the call was complete. */
 export async function readCall<Call>(
   request: IncomingMessage,
   type: MessageType<Call>,
@@ -51,7 +51,7 @@ const tooLarge: Refusal = {
   text: `The body exceeds ${REQUEST_BYTES_MAX} bytes (REQUEST_BYTES_MAX)`,
 };
 
-/** Exactly one of the types: parameters are a 415 in Mesos. */
+/** The media type must match exactly: Mesos responds with 415 to parameters. */
 function formOfBody({ headers }: IncomingMessage): Result<Form, Refusal> {
   const type = headers["content-type"];
   if (type === undefined) return err({ status: 400, text: "Expecting 'Content-Type' to be present" });
@@ -73,7 +73,10 @@ function encodingCalled(type: string): Encoding | null {
   return type === mediaTypes.protobuf ? "protobuf" : null;
 }
 
-/** JSON is tried first; no header is as good as any type. @param records the answer is a stream */
+/**
+ * Prefers JSON. A missing Accept header allows any type.
+ * @param records whether the response is a stream
+ */
 export function formOfAnswer({ headers }: IncomingMessage, records: boolean): Result<Form, Refusal> {
   const { accept = "*/*" } = headers;
   const plain = acceptedEncoding(accept);
@@ -111,7 +114,7 @@ async function firstOf<Call>(
   }
 }
 
-/** Reads on as fast as they are taken. Ends with the request, also where that breaks off. */
+/** Reads only as fast as the consumer takes messages. Ends when the request ends or is aborted. */
 async function* messagesIn<Call>(
   request: IncomingMessage,
   type: MessageType<Call>,
@@ -131,10 +134,10 @@ async function* messagesIn<Call>(
 
 async function* piecesOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
-    // What is left of it is still to be read when nobody takes more: the connection may be used on.
+    // Do not destroy the request if the consumer stops early: the connection may be reused.
     for await (const piece of request.iterator({ destroyOnReturn: false })) yield piece as Uint8Array;
   } catch {
-    // The client has gone.
+    // The client disconnected.
   }
 }
 

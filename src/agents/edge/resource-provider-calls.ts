@@ -1,5 +1,4 @@
-// The calls about resource providers, of which this agent has none and can run none: those of Mesos' agents are for storage
-// by CSI.
+// The resource provider calls. This agent supports no resource providers; Mesos uses them for CSI storage.
 
 import type { AgentCallName } from "../../contract/agent-calls.ts";
 import { DONE, type Refusal } from "../../contract/http-replies.ts";
@@ -11,7 +10,7 @@ export const resourceProviderCalls = {
   ADD_RESOURCE_PROVIDER_CONFIG: (_api, { call }) => unknownType(call.add_resource_provider_config?.info),
   UPDATE_RESOURCE_PROVIDER_CONFIG: (_api, { call }) =>
     unknownType(call.update_resource_provider_config?.info),
-  // What is not there is gone, as in Mesos.
+  // As in Mesos, removing an unknown provider succeeds.
   REMOVE_RESOURCE_PROVIDER_CONFIG: () => DONE,
   MARK_RESOURCE_PROVIDER_GONE: () => DONE,
 } as const satisfies { readonly [Type in AgentCallName]?: Handler<AgentCall, AgentResponse> };

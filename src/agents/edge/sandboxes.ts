@@ -1,4 +1,4 @@
-// Sandboxes as folders of the host: created for the task's user, with the `latest` link beside them.
+// Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 import { chownSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
@@ -9,13 +9,13 @@ import { findAccount, ownName } from "../runtimes/accounts.ts";
 
 const FOLDER_MODE = 0o755;
 
-/** @param workFolder the agent's; made if it is not there */
+/** @param workDir the agent's work directory; created if missing */
 export function folderSandboxes(workFolder: string): Sandboxes {
   const root = resolve(workFolder);
   const own = ownName();
   const absolute = (relativePath: string): string => {
     const path = resolve(root, relativePath);
-    assert(path.startsWith(`${root}/`), "a sandbox lies in the work folder", { relativePath });
+    assert(path.startsWith(`${root}/`), "a sandbox must be inside the work directory", { relativePath });
     return path;
   };
   return {
@@ -25,7 +25,7 @@ export function folderSandboxes(workFolder: string): Sandboxes {
   };
 }
 
-/** A folder and a link, for which nobody waits for the disk: to have threads make them would cost ten times as much. */
+/** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
 function create(path: string, user: string | null): string {
   mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
   if (user !== null && process.getuid?.() === 0) giveTo(path, user);
@@ -33,13 +33,16 @@ function create(path: string, user: string | null): string {
   return path;
 }
 
-/** A user that only the image knows keeps the folder as it is: the runtime says whether such a user exists. */
+/** Leaves the owner unchanged for a user that exists only in the image. The runtime validates that user. */
 function giveTo(path: string, user: string): void {
   const account = findAccount(user, textOf("/etc/passwd"), textOf("/etc/group"));
   if (account !== undefined) chownSync(path, account.uid, account.gid);
 }
 
-/** Every launch reads it, so the kernel has it at hand: to read it aside would cost ten times as much. */
+/**
+ * Reads synchronously: every launch reads the file, so it is in the page cache, and an async read would cost ten times
+ * as much.
+ */
 function textOf(path: string): string {
   try {
     return readFileSync(path, "utf8");
@@ -48,17 +51,17 @@ function textOf(path: string): string {
   }
 }
 
-/** In the place of whatever has that name. */
+/** Replaces any existing `latest` link atomically. */
 function pointLatest(path: string): void {
   const latest = join(dirname(path), "latest");
   if (isLinked(path, latest)) return;
   const draft = join(dirname(path), `.latest-${basename(path)}`);
-  // An agent that was killed may have left it.
+  // The temporary link may remain from an agent that was killed.
   isLinked(path, draft);
   renameSync(draft, latest);
 }
 
-/** False if there is something already. */
+/** Returns false if the path already exists. */
 function isLinked(target: string, path: string): boolean {
   try {
     symlinkSync(target, path);

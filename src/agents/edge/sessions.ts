@@ -1,5 +1,5 @@
-// Sessions of people and programs in containers: a session lives as long as the connection that launched it; its input
-// comes on another one.
+// Sessions in containers, and attaching to a container's input and output. A session lasts as long as the connection
+// that launched it. Its input arrives on a separate connection.
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { DONE, type Refusal } from "../../contract/http-replies.ts";
@@ -16,7 +16,10 @@ import { sandboxShelf } from "./files.ts";
 import { followed } from "./followed-file.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
-/** A header: at which byte of the sandbox' `stdout` the answer begins, for whoever wants to see what was before. */
+/**
+ * Response header: the offset in the sandbox's `stdout` at which the stream starts, so that a client can read earlier
+ * output.
+ */
 const OUTPUT_BEGINS = "Tepui-Output-Begins";
 
 export async function launchSession(
@@ -35,14 +38,14 @@ export async function launchSession(
   };
   const reply = await agent.containers.call({ do: "launch", order });
   if (reply.status !== 200)
-    return reply.status === 202 ? { status: 400, text: "The container is there already" } : reply;
+    return reply.status === 202 ? { status: 400, text: "The container already exists" } : reply;
   let hasEnded = false;
   void agent.containers.call({ do: "wait", path }).then(() => {
     hasEnded = true;
   });
   exchange.over.addEventListener("abort", () => {
     const remove = (): void => void agent.containers.call({ do: "remove", path, forced: true });
-    // The call that asks how it ended may still be on its way.
+    // The client's wait call for the exit status may still be in flight.
     if (hasEnded) setTimeout(remove, SESSION_KEPT_MS).unref();
     else remove();
   });
@@ -56,7 +59,7 @@ export function attachOutput(api: AgentApi, exchange: Exchange<AgentCall>): Prom
     : showOutput(api, exchange, pathOf(id));
 }
 
-/** Each container whose output somebody reads: there is one reader. */
+/** The streams that already have a reader. Only one reader is allowed. */
 const read = new WeakSet<ContainerStreams>();
 
 async function showOutput(
@@ -67,12 +70,12 @@ async function showOutput(
   const { containers } = api.agent;
   const streams = containers.streams(path);
   if (streams === undefined) return await showFiles(api, exchange, path);
-  if (read.has(streams)) return { status: 400, text: "Another client reads the output of the container" };
+  if (read.has(streams)) return { status: 400, text: "Another client is already reading the container's output" };
   read.add(streams);
   return await show(api, exchange, path, () => [streams.stdout, streams.stderr]);
 }
 
-/** What it writes from now on; any number of clients may look on. */
+/** Streams new output from the sandbox's files. Any number of clients can attach. */
 async function showFiles(
   api: AgentApi,
   exchange: Exchange<AgentCall>,
@@ -80,7 +83,7 @@ async function showFiles(
 ): Promise<Answer<AgentResponse>> {
   const attached = api.agent.containers.attached(path);
   if (attached === undefined) return notRunning(path);
-  // Who may attach to a container need not be let into the rest of its sandbox.
+  // Permission to attach is sufficient here: it does not require access to the rest of the sandbox.
   const shelf = sandboxShelf(api.workDirectory);
   const open = (name: string) => shelf.open(join(attached.sandbox, name));
   const [stdout, stderr] = [await open("stdout"), attached.hasTerminal ? null : await open("stderr")];
@@ -91,7 +94,7 @@ async function showFiles(
 
 type Output = AsyncIterable<unknown> | null;
 
-/** @param outputs of stdout and stderr, which go on for a while after the container has ended */
+/** @param outputs opens stdout and stderr, which may continue briefly after the container exits */
 async function show(
   api: AgentApi,
   { stream, over }: Exchange<AgentCall>,
@@ -108,7 +111,7 @@ async function show(
   const copies = [copy(stdout, "STDOUT", answer), copy(stderr, "STDERR", answer)];
   await Promise.race([
     Promise.all([...copies, aborted(ended)]),
-    // Something that it has left behind may hold its output open.
+    // A leftover process may hold the output open.
     aborted(ended).then(() => (over.aborted ? undefined : pause(SESSION_OUTPUT_MS_MAX))),
   ]);
   clearInterval(beating);
@@ -119,7 +122,7 @@ async function show(
 function notRunning(path: ContainerPath): Refusal {
   return {
     status: 404,
-    text: `Container '${path.join(".")}' does not run, or writes into another one's output`,
+    text: `Container '${path.join(".")}' is not running, or writes to another container's output`,
   };
 }
 
@@ -142,7 +145,7 @@ async function copy(
       await answer.drained();
     }
   } catch {
-    // Its other end broke: the container has ended.
+    // The pipe broke because the container exited.
   }
 }
 
@@ -151,7 +154,10 @@ function heartbeat(): AgentProcessIO {
   return { type: "CONTROL", control: { type: "HEARTBEAT", heartbeat: { interval } } };
 }
 
-/** The first message names the container; what follows is its input, until an empty piece or the end of the request. */
+/**
+ * The first message names the container. The following ones carry its input, up to an empty chunk or the end of the
+ * request.
+ */
 export async function attachInput(
   { agent }: AgentApi,
   { call, following }: Exchange<AgentCall>,
@@ -175,7 +181,7 @@ export async function attachInput(
 }
 
 function withoutTerminal(path: ContainerPath): Refusal {
-  const text = `Container '${path.join(".")}' reads no input: it was launched without a terminal`;
+  const text = `Container '${path.join(".")}' accepts no input: it was launched without a terminal`;
   return { status: 400, text };
 }
 

@@ -1,4 +1,4 @@
-// Persistent volumes as folders of the host.
+// Persistent volumes as host directories.
 import { constants } from "node:fs";
 import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
@@ -10,7 +10,7 @@ const FOLDER_MODE = 0o755;
 /** `volumes/roles/<role>/<id>` */
 const FOLDERS_OF_VOLUME = 4;
 
-/** @param workFolder the agent's */
+/** @param workDir the agent's work directory */
 export function folderVolumes(workFolder: string): Volumes {
   const absolute = (path: string) => resolve(workFolder, path);
   return {
@@ -18,7 +18,7 @@ export function folderVolumes(workFolder: string): Volumes {
     make: ({ path, mounted }) => {
       const folder = absolute(path);
       const work = () => (mounted ? expectDisk(folder) : makeVolume(folder));
-      return saying(`cannot make the persistent volume at ${folder}`, work);
+      return saying(`cannot create the persistent volume at ${folder}`, work);
     },
     remove: ({ path, mounted }) => {
       const folder = absolute(path);
@@ -36,7 +36,7 @@ async function saying(what: string, work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Synced also where it was there already: a crash may have come between the making of it and that. */
+/** Syncs even if the directory already exists: an earlier attempt may have crashed between mkdir and the sync. */
 async function makeVolume(folder: string): Promise<void> {
   await makeParents(dirname(folder));
   await mkdir(folder, { mode: FOLDER_MODE }).catch(async (error: unknown) => {
@@ -49,7 +49,7 @@ async function makeVolume(folder: string): Promise<void> {
   }
 }
 
-/** Among them may be links that the operator has laid. */
+/** The parents may include symlinks that the operator created. */
 async function makeParents(folder: string): Promise<void> {
   const found = await stat(folder).catch(() => undefined);
   if (found !== undefined) return;
@@ -59,7 +59,7 @@ async function makeParents(folder: string): Promise<void> {
   });
 }
 
-/** Without it, data would go to the file system below, and be out of sight once it is mounted again. */
+/** If the disk is not mounted, data would go to the underlying file system and be hidden by the next mount. */
 async function expectDisk(folder: string): Promise<void> {
   if (!(await isMountPoint(folder))) throw new Error("no disk is mounted there");
 }

@@ -1,10 +1,10 @@
-// How much may be written: within the limit of a task, and as long as the disk has room for others.
+// Limits how much a fetch may write: up to the per-task maximum, and only while the disk has free space left.
 import { statfs } from "node:fs/promises";
 import { FETCH_DISK_CHECK_BYTES, FETCH_DISK_FREE_BYTES_MIN, FETCHED_BYTES_MAX } from "./limits.ts";
 
 export interface AllowanceOptions {
   readonly bytesMax?: number;
-  /** Of the disk that the folder is on. */
+  /** Returns the free space on the directory's file system. */
   readonly freeBytes?: (folder: string) => Promise<number>;
 }
 
@@ -21,11 +21,11 @@ export class Allowance {
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
   }
 
-  /** Before so many bytes are written. Rejects with the reason if they must not be. */
+  /** Call before writing. Rejects if the bytes would exceed a limit. */
   async take(bytes: number): Promise<void> {
     this.#taken += bytes;
     if (this.#taken > this.#bytesMax) {
-      throw new Error(`the files of a task may have ${this.#bytesMax} bytes in all, and these have more`);
+      throw new Error(`the task's files exceed the limit of ${this.#bytesMax} bytes in total`);
     }
     if (this.#taken < this.#checkAt) return;
     this.#checkAt = this.#taken + FETCH_DISK_CHECK_BYTES;

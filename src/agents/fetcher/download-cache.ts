@@ -1,20 +1,23 @@
-// Downloads that several tasks use: each is made once, however many ask for it at the same time, and kept while there
-// is room. What all of them take of the disk never exceeds the bound. A new agent process begins with an empty folder.
+// An LRU cache of downloads that tasks share. Concurrent requests for a file share one download. The total size never
+// exceeds the limit, and each agent process starts with an empty cache.
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Writes the file. @param take called before so many further bytes are written; rejects with NoRoom if they must not be */
+/**
+ * Downloads a file to `path`.
+ * @param reserve called before more bytes are written; rejects with CacheFullError if they do not fit
+ */
 export type Download = (
   path: string,
   signal: AbortSignal,
   take: (bytes: number) => Promise<void>,
 ) => Promise<void>;
 
-/** The cache cannot hold the file: it is larger than that, or the others are in use. */
+/** The file does not fit: it is larger than the cache, or the other entries are in use. */
 export class NoRoom extends Error {}
 
 export interface Lease {
-  /** Stays until the release. */
+  /** Valid until `release` is called. */
   readonly path: string;
   release(): Promise<void>;
 }
@@ -25,29 +28,29 @@ interface Entry {
   readonly ready: Promise<void>;
   users: number;
   isReady: boolean;
-  /** Those that are about to be written, too. */
+  /** Includes bytes that are reserved but not yet written. */
   bytes: number;
 }
 
 export class DownloadCache {
   readonly #folder: string;
   readonly #bytesMax: number;
-  /** Rejects if it cannot be used. */
+  /** Resolves when the directory has been emptied. Rejects if the directory is unusable. */
   readonly emptied: Promise<void>;
-  /** The longest unused first. */
+  /** Least recently used first. */
   readonly #entries = new Map<string, Entry>();
   #made = 0;
 
-  /** @param folder belongs to this cache alone; is emptied */
+  /** @param dir used only by this cache, which empties it */
   constructor(folder: string, bytesMax: number) {
     this.#folder = folder;
     this.#bytesMax = bytesMax;
     this.emptied = emptied(folder);
-    // Whoever wants to use it hears of it.
+    // The error is reported to the first download that needs the directory.
     this.emptied.catch(() => undefined);
   }
 
-  /** Rejects with the download's error, also for those who only waited for it. A failed one is made anew for the next. */
+  /** A failed download rejects every waiting lease. The next lease retries it. */
   async lease(key: string, download: Download, signal: AbortSignal): Promise<Lease> {
     const entry = this.#entries.get(key) ?? this.#begin(key, download);
     this.#entries.delete(key);
@@ -78,12 +81,12 @@ export class DownloadCache {
     };
     const ready = Promise.resolve().then(work);
     const entry: Entry = { path, stop, ready, users: 0, isReady: false, bytes: 0 };
-    // Whoever came for it may have gone.
+    // All waiters may have been aborted by the time the download fails.
     entry.ready.catch(() => undefined);
     return entry;
   }
 
-  /** What nobody waits for any more is not brought to its end. */
+  /** Aborts an unfinished download when its last waiter leaves. */
   async #release(key: string, entry: Entry): Promise<void> {
     entry.users--;
     if (entry.users > 0 || entry.isReady) return;
@@ -93,12 +96,12 @@ export class DownloadCache {
     await rm(entry.path, { force: true });
   }
 
-  /** Others go for it, the longest unused first, if that is enough. */
+  /** Evicts unused entries, least recently used first, but only if that frees enough space. */
   async #take(entry: Entry, bytes: number): Promise<void> {
     const entries = [...this.#entries];
     const unused = entries.filter(([, { users }]) => users === 0);
     let surplus = sumOf(entries) + bytes - this.#bytesMax;
-    if (surplus > sumOf(unused)) throw new NoRoom("the fetcher's cache has no room for it");
+    if (surplus > sumOf(unused)) throw new NoRoom("the file does not fit in the fetcher cache");
     entry.bytes += bytes;
     const leaving = unused.filter(([, { bytes: freed }]) => {
       const isNeeded = surplus > 0;

@@ -1,4 +1,4 @@
-// Archives and compressed files, known by their first bytes once their name has said that they are to be extracted.
+// Extracts archives and compressed files. The file name decides whether to extract; the magic bytes decide the format.
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename } from "node:path";
@@ -10,9 +10,9 @@ import { extractTar } from "./tar-entries.ts";
 import { extractZip } from "./zip-entries.ts";
 
 /**
- * Into the top of the sandbox, as in Mesos.
+ * Extracts into the sandbox root, as Mesos does.
  * @param archive absolute path
- * @param name what it is called, which says what it is
+ * @param name the file's name, whose extension distinguishes a gzip file from an archive
  */
 export async function extract(
   archive: string,
@@ -56,14 +56,14 @@ async function decompressed(path: string, kind: Kind, signal: AbortSignal): Prom
   const content = createReadStream(path, { signal });
   if (kind === "plain" || kind === "zip") return content;
   if (kind === "zstd" && !("createZstdDecompress" in zlib))
-    throw new Error("zstd needs an agent with Node 24");
+    throw new Error("zstd requires Node 24 on the agent");
   const opened = kind === "gzip" ? zlib.createGunzip() : zlib.createZstdDecompress();
   content.on("error", (error) => opened.destroy(error));
   opened.on("close", () => content.destroy());
   return content.pipe(opened);
 }
 
-/** Node has neither. */
+/** Node has no bzip2 or xz support. */
 async function* byProgram(program: string, path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const file = await open(path);
   try {
@@ -74,5 +74,5 @@ async function* byProgram(program: string, path: string, signal: AbortSignal): A
 }
 
 function notA(what: string): never {
-  throw new Error(`this is no ${what}`);
+  throw new Error(`not a ${what}`);
 }

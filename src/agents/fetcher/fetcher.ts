@@ -1,5 +1,5 @@
-// Brings the files of a command into its sandbox before it starts, one after the other, and says so in the sandbox's
-// `stderr`. Until all are there the sandbox belongs to the agent: nobody can lay links into its way.
+// Fetches a command's URIs into its sandbox, one at a time, and logs progress to the sandbox's `stderr`. The agent owns
+// the sandbox until the fetch is complete, so no other user can plant symlinks in it.
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
@@ -18,11 +18,11 @@ import { isArchive, outputOf, sourceOf, withoutSecrets } from "./uris.ts";
 import { type WebSource, webSource } from "./web-source.ts";
 
 export interface FetcherOptions extends AllowanceOptions {
-  /** For downloads that several tasks use; belongs to this fetcher alone and is emptied. */
+  /** The download cache's directory. Used only by this fetcher, which empties it. */
   readonly cacheFolder: string;
   readonly cacheBytesMax?: number;
   readonly stallMs?: number;
-  /** Where proxies are looked for; the process' own if left out. */
+  /** The source of the proxy variables. Defaults to `process.env`. */
   readonly environment?: NodeJS.ProcessEnv;
 }
 
@@ -30,11 +30,11 @@ export function createFetcher(options: FetcherOptions): Fetcher {
   return new SandboxFetcher(options);
 }
 
-/** One file of an order. */
+/** One URI of a fetch request. */
 interface Item {
   readonly uri: CommandInfoURI;
   readonly user: string | null;
-  /** Below the sandbox. */
+  /** Relative to the sandbox. */
   readonly name: string;
   readonly writer: SandboxWriter;
   readonly signal: AbortSignal;
@@ -57,7 +57,8 @@ class SandboxFetcher implements Fetcher {
   }
 
   async fetch({ sandbox, user, uris }: FetchOrder, signal: AbortSignal): Promise<void> {
-    // What an earlier agent has left there may have filled the disk. Files that are not cached do not need it.
+    // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
+    // URIs.
     await this.#cache.emptied.catch(() => undefined);
     const writer = this.#writerTo(sandbox);
     try {
@@ -79,7 +80,7 @@ class SandboxFetcher implements Fetcher {
     }
   }
 
-  /** @returns what more there is to say of it */
+  /** @returns a suffix for the log line */
   async #fetchOne(order: Omit<Item, "name">): Promise<string> {
     const { uri, writer, signal } = order;
     const item = { ...order, name: outputOf(uri) };
@@ -92,14 +93,17 @@ class SandboxFetcher implements Fetcher {
     return isExtracted ? " and extracted it" : "";
   }
 
-  /** An archive itself is not put into the sandbox then, as in Mesos. @returns false if the cache cannot hold it */
+  /**
+   * As in Mesos, a cached archive is extracted without being copied to the sandbox.
+   * @returns false if the file does not fit in the cache
+   */
   async #fromCache(item: Item, isExtracted: boolean): Promise<boolean> {
     const { uri, user, name, writer, signal } = item;
     const download: Download = async (path, stop, take) => {
       const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, take };
       await this.#download({ ...item, ...toCache });
     };
-    // What a user may read, another may not.
+    // Entries are per user, because users have different read permissions.
     const key = `${user ?? ""}@${uri.value.trim()}`;
     const lease = await this.#cache.lease(key, download, signal).catch((error: unknown) => {
       if (error instanceof NoRoom) return null;
@@ -140,7 +144,7 @@ class SandboxFetcher implements Fetcher {
   }
 }
 
-/** What is announced is taken at once, so that room is not made for what does not fit. */
+/** Reserves the announced size up front, so that no entry is evicted for a file that does not fit. */
 async function* taking(
   content: AsyncIterable<Uint8Array>,
   announced: number,

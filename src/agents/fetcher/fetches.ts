@@ -1,5 +1,5 @@
-// Fetches on their way: so many at a time, each into a sandbox that is made anew, so that nothing is left of one that a
-// dying agent did not finish. What came of each is an input of the supervisor.
+// The queue of fetches, with limited concurrency. Each fetch starts with a fresh sandbox, which discards partial files
+// from a crashed agent. Each result becomes a supervisor input.
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Input } from "../effects.ts";
 import type { Fetcher, Sandboxes } from "../ports.ts";
@@ -34,7 +34,7 @@ export class Fetches {
     this.#begin();
   }
 
-  /** Its failure is reported as any other; that of one that waits at once. */
+  /** A canceled fetch is reported as failed; immediately, if it was still queued. */
   cancel(id: ContainerId): void {
     this.#stops.get(id)?.abort();
     const index = this.#waiting.findIndex(({ container }) => container.containerId === id);
@@ -44,7 +44,7 @@ export class Fetches {
     this.#options.onInput({ kind: "fetch-failed", id, message: "cancelled" });
   }
 
-  /** Resolves when nothing is written any more. */
+  /** Aborts all fetches and resolves when they have stopped writing. */
   async stop(): Promise<void> {
     this.#waiting.length = 0;
     for (const stop of this.#stops.values()) stop.abort();

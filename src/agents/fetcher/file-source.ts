@@ -1,17 +1,18 @@
-// A file on the agent, read with the rights of the task's user: an agent that is root must not hand out what is not theirs.
+// Reads a local file with the permissions of the task's user, so that an agent running as root does not expose other
+// users' files.
 import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { type Account, findAccount } from "../runtimes/accounts.ts";
 import { programOutput } from "./program-output.ts";
 
-/** Whoever only an image knows has no rights on the host but everybody's. */
+/** A user that exists only in the image reads host files as `nobody`. */
 const NOBODY: Account = { uid: 65_534, gid: 65_534, groups: [65_534] };
 
 export interface FileSource {
   readonly content: AsyncIterable<Uint8Array>;
   readonly mode: number;
-  /** How many there will be; 0 if that is not known. */
+  /** The expected size; 0 if unknown. */
   readonly bytes: number;
 }
 
@@ -22,14 +23,14 @@ export async function fileSource(
   signal: AbortSignal,
 ): Promise<FileSource> {
   const found = await stat(path).catch(() => undefined);
-  if (found !== undefined && !found.isFile()) throw new Error("this is no regular file");
+  if (found !== undefined && !found.isFile()) throw new Error("not a regular file");
   const account = await accountOf(user);
   const content =
     account === null ? createReadStream(path, { signal }) : readAs(account ?? NOBODY, path, signal);
   return { content, mode: 0o644 | ((found?.mode ?? 0) & 0o111), bytes: found?.size ?? 0 };
 }
 
-/** Null for the agent's own user, undefined for one that only an image may know. */
+/** Returns null for the agent's own user, and undefined for a user that does not exist on the host. */
 export async function accountOf(user: string | null): Promise<Account | null | undefined> {
   const own = userInfo();
   if (user === null || own.uid !== 0) return null;

@@ -1,5 +1,5 @@
-// A new container gets its files first, then its volumes; then it is launched. Until its files are there it is on record that
-// they are not: nothing of it has run, so an agent that is started again fetches them again.
+// A new container's URIs are fetched first, then its volumes are prepared, then it is launched. The record keeps the
+// URIs until the fetch completes, so a restarted agent fetches them again.
 import { type Core, perform } from "../core.ts";
 import type { ContainerRecord } from "../records.ts";
 import { launchWithVolumes } from "../volumes.ts";

@@ -1,20 +1,20 @@
-// Every limit of the fetcher, with its unit in its name.
+// Limits for the fetcher. Each name includes its unit.
 
-/** Containers whose files are fetched at the same time; the others wait. */
+/** Maximum number of containers that fetch concurrently. The others wait. */
 export const FETCHES_IN_FLIGHT_MAX = 64;
-/** A source of which nothing comes for so long is given up (Mesos: `--fetcher_stall_timeout`). */
+/** A download that receives no data for this long fails (Mesos: `--fetcher_stall_timeout`). */
 export const FETCH_STALL_MS = 60_000;
-/** Redirects that are followed one after the other, as by curl. */
+/** Maximum number of consecutive redirects, as in curl. */
 export const FETCH_REDIRECTS_MAX = 50;
-/** All that is written into one sandbox before its task starts: downloads and what comes out of archives. Bytes. */
+/** Maximum total size of the downloaded and extracted files in one sandbox. */
 export const FETCHED_BYTES_MAX = 64 * 1024 * 1024 * 1024;
-/** An extracted file counts as so much at least: a disk can be filled with empty ones too. Bytes. */
+/** Minimum size charged per file, because empty files also consume disk space. */
 export const FETCHED_FILE_BYTES_MIN = 4096;
-/** The disk is not filled beyond this: the agent and its tasks need some of it. Bytes. */
+/** Free space that a fetch must leave for the agent and its tasks. */
 export const FETCH_DISK_FREE_BYTES_MIN = 64 * 1024 * 1024;
-/** How often the free space is looked at. Written bytes. */
+/** Free space is checked each time this many bytes have been written. */
 export const FETCH_DISK_CHECK_BYTES = 4 * 1024 * 1024;
-/** Downloads that are kept for other tasks (`cache`); the longest unused go first (Mesos: `--fetcher_cache_size`). Bytes. */
+/** Size of the LRU cache for URIs with `cache` set (Mesos: `--fetcher_cache_size`). */
 export const FETCH_CACHE_BYTES_MAX = 2 * 1024 * 1024 * 1024;
-/** Of what a program said of its failure, in a message. Characters. */
+/** Maximum number of characters of a helper program's stderr in an error message. */
 export const FETCH_COMPLAINT_LENGTH_MAX = 500;

@@ -1,12 +1,12 @@
-// What a program writes, as a stream that fails if the program does.
+// Streams a program's stdout. The stream fails if the program does.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { hasCode } from "../edge/empty-folder.ts";
 import { FETCH_COMPLAINT_LENGTH_MAX } from "./limits.ts";
 
 /**
- * @param input file descriptor that it reads; nothing if null
- * @param signal kills it
+ * @param input file descriptor for the program's stdin, or null for none
+ * @param signal kills the program
  */
 export async function* programOutput(
   words: readonly string[],
@@ -21,7 +21,7 @@ export async function* programOutput(
     killSignal: "SIGKILL",
   });
   const ended = endOf(child, program);
-  // It is looked at when the output is over.
+  // Awaited after the output ends.
   ended.catch(() => undefined);
   let complaint = "";
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
@@ -30,7 +30,7 @@ export async function* programOutput(
   try {
     for await (const chunk of child.stdout ?? []) yield chunk as Uint8Array;
     const code = await ended;
-    if (code !== 0) throw new Error(complaint.trim() || `${program} ended with ${code}`);
+    if (code !== 0) throw new Error(complaint.trim() || `${program} exited with ${code}`);
   } finally {
     child.kill("SIGKILL");
   }
@@ -41,7 +41,7 @@ async function endOf(child: ChildProcess, program: string): Promise<number | str
     const [code, signal] = (await once(child, "close")) as [number | null, string | null];
     return code ?? signal ?? "nothing";
   } catch (error) {
-    if (hasCode(error, "ENOENT")) throw new Error(`the agent has no program "${program}"`);
+    if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" is not installed on the agent`);
     throw error;
   }
 }

@@ -1,19 +1,18 @@
-// The sandbox while it is filled and no task has it yet: what is said in its `stderr`, whom it is given to, what is taken out
-// of it again.
+// Operations on a sandbox during a fetch: logging to its `stderr`, changing the owner of its files, and cleaning up.
 import { appendFile, lchown, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Account } from "../runtimes/accounts.ts";
 
 const LOG = "stderr";
 
-/** Without the line the files are as good: a full disk is told otherwise. */
+/** Ignores errors: the log line is not essential, and a full disk is reported by the fetch itself. */
 export async function say(sandbox: string, line: string): Promise<void> {
   await appendFile(join(sandbox, LOG), `${line}\n`).catch(() => undefined);
 }
 
 /**
- * All that is in the folder, the deepest first: whom a folder belongs to can put links into it, and nothing is looked for
- * there any more by then. The folder itself is not given.
+ * Changes the owner of a directory's contents, but not of the directory itself. Works bottom-up, because the new owner
+ * of a directory could plant symlinks in it while it is being traversed.
  */
 export async function giveContents(folder: string, account: Account): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {

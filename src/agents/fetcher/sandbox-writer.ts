@@ -1,5 +1,5 @@
-// Writes into a sandbox that nobody else writes to yet, and nowhere else: names that lead out of it are refused, and so are
-// links that would, and nothing is written by way of a link.
+// Writes files into a sandbox that has no other writer yet. Rejects paths and symlinks that lead outside it, and never
+// writes through a symlink.
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../edge/empty-folder.ts";
@@ -7,7 +7,7 @@ import type { Allowance } from "./allowance.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
 
 export interface FileFacts {
-  /** Permissions; those of group and others to write are not given, nor is any that changes users. */
+  /** Permission bits. Group and other write access, setuid and setgid are cleared. */
   readonly mode: number;
   readonly modified?: Date;
 }
@@ -17,7 +17,7 @@ const FOLDER_MODE = 0o755;
 export class SandboxWriter {
   readonly #root: string;
   readonly #allowance: Allowance;
-  /** Real folders, by their path below the root. They stay folders: nothing here removes one. */
+  /** Paths, relative to the root, that are known to be real directories. The writer never removes a directory. */
   readonly #folders = new Set([""]);
 
   constructor(root: string, allowance: Allowance) {
@@ -25,14 +25,20 @@ export class SandboxWriter {
     this.#allowance = allowance;
   }
 
-  /** With its parents; leaves what is there. @returns its absolute path */
+  /**
+   * Creates a directory and its parents, if missing.
+   * @returns the absolute path
+   */
   async folder(path: string): Promise<string> {
     const parts = partsOf(path);
     await this.#makeFolders(parts, path);
     return join(this.#root, parts.join("/"));
   }
 
-  /** In place of what file or link has the name. @returns its absolute path */
+  /**
+   * Writes a file, replacing any file or link of the same name.
+   * @returns the absolute path
+   */
   async file(path: string, facts: FileFacts, content: AsyncIterable<Uint8Array>): Promise<string> {
     const place = await this.#placeFor(path);
     const file = await open(place, "wx", 0o600);
@@ -55,7 +61,6 @@ export class SandboxWriter {
     if (modified !== undefined) await lutimes(place, modified, modified);
   }
 
-  /** A second name for what is there. */
   async hardLink(path: string, target: string): Promise<void> {
     const parts = partsOf(target);
     await this.#makeFolders(parts.slice(0, -1), target);
@@ -74,11 +79,11 @@ export class SandboxWriter {
   async #placeFor(path: string): Promise<string> {
     const parts = partsOf(path);
     const name = parts.at(-1);
-    if (name === undefined) throw new Error(`"${path}" names no file`);
+    if (name === undefined) throw new Error(`"${path}" is not a file name`);
     await this.#makeFolders(parts.slice(0, -1), path);
     const place = join(this.#root, parts.join("/"));
     await unlink(place).catch((error: unknown) => {
-      if (hasCode(error, "EISDIR", "EPERM")) throw new Error(`"${path}" is a folder already`);
+      if (hasCode(error, "EISDIR", "EPERM")) throw new Error(`"${path}" already exists as a directory`);
       if (!hasCode(error, "ENOENT")) throw error;
     });
     return place;
@@ -103,7 +108,7 @@ export class SandboxWriter {
   }
 }
 
-/** @throws Error if it leads out */
+/** @throws Error if the path leads out of the sandbox */
 function partsOf(path: string): readonly string[] {
   const parts = path.split("/").filter((part) => part !== "" && part !== ".");
   if (path.startsWith("/") || parts.includes("..")) throw new Error(`"${path}" leads out of the sandbox`);
@@ -111,8 +116,8 @@ function partsOf(path: string): readonly string[] {
 }
 
 /**
- * `..` counts only at the beginning, where it goes up from real folders: behind a name that is a link itself, nobody knows
- * where it goes.
+ * Allows `..` only at the start of the target, where it ascends through real directories. After a component that may
+ * itself be a symlink, its destination is unknown.
  */
 function staysInside(link: readonly string[], target: string): boolean {
   const parts = target.split("/").filter((part) => part !== "" && part !== ".");

@@ -1,9 +1,9 @@
-// Ends work of which nothing comes any more.
+// Aborts a download that stops making progress.
 
 /**
- * @param outer ends it too
- * @param work calls `progress` whenever something has come
- * Rejects with a text that says so if nothing has come for so long.
+ * Rejects if `work` reports no progress for `stallMs`.
+ * @param outer also aborts the work
+ * @param work calls `progress` whenever it receives data
  */
 export async function unlessStalled<Value>(
   stallMs: number,
@@ -15,8 +15,8 @@ export async function unlessStalled<Value>(
   try {
     return await work(AbortSignal.any([outer, stalled.signal]), () => timer.refresh());
   } catch (error) {
-    if (stalled.signal.aborted) throw new Error(`nothing has come for ${stallMs / 1000} s`);
-    // Its source may be open still, and nobody reads it.
+    if (stalled.signal.aborted) throw new Error(`no data received for ${stallMs / 1000} s`);
+    // Close the source, which may still be open without a reader.
     stalled.abort();
     throw error;
   } finally {

@@ -1,15 +1,15 @@
-// The entries of a tar archive, read by the library `tar` and written by the sandbox's own rules.
+// Extracts a tar archive: the `tar` library parses it, and SandboxWriter writes the entries safely.
 import type { Readable } from "node:stream";
 import type { ReadEntry } from "tar";
 import type { SandboxWriter } from "./sandbox-writer.ts";
 
 const FILE_MODE = 0o644;
-/** What tar calls a file with holes when it writes the standard's format: what follows is no plain content. */
+/** The name that GNU tar gives a sparse file in POSIX format. Such an entry does not hold the plain content. */
 const SPARSE_NAME = /(?:^|\/)GNUSparseFile\.\d+\//;
 
-/** Rejects with a text that names the entry that cannot be written. */
+/** Rejects with an error that names the entry that cannot be written. */
 export async function extractTar(content: Readable, writer: SandboxWriter): Promise<void> {
-  // Few agents ever need it, and each would wait for it at its start.
+  // Loaded lazily: few agents need it, and it would slow down every agent's startup.
   const { Parser } = await import("tar");
   const parser = new Parser({ strict: true });
   let written = Promise.resolve();
@@ -64,11 +64,11 @@ async function write(entry: ReadEntry, writer: SandboxWriter): Promise<void> {
   entry.resume();
 }
 
-/** Ends with the reading of the archive, which by itself would leave whoever reads an entry waiting. */
+/** Fails when parsing stops, which would otherwise leave the entry's reader waiting forever. */
 async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
   const chunks = entry[Symbol.asyncIterator]();
   for (;;) {
-    if (entry.destroyed) throw new Error(`the archive ends within "${entry.path}"`);
+    if (entry.destroyed) throw new Error(`the archive is truncated in "${entry.path}"`);
     const next = await chunks.next();
     if (next.done === true) return;
     yield next.value;
@@ -77,6 +77,6 @@ async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
 
 function unknownEntry({ path, type }: ReadEntry): Error {
   const isSparse = type === "SparseFile" || SPARSE_NAME.test(path);
-  const kind = isSparse ? "it was packed as a file with holes (tar --sparse)" : `it is of the kind ${type}`;
+  const kind = isSparse ? "sparse files (tar --sparse) are not supported" : `the entry type ${type} is not supported`;
   return new Error(`"${path}" cannot be extracted: ${kind}`);
 }

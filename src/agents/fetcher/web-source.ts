@@ -1,5 +1,5 @@
-// A file of a web server, as a plain `curl -L` gets it: redirects, the password of a URL, the proxies of the environment,
-// the system's certificates. The bytes are those that were sent, whatever their encoding.
+// Downloads a file like `curl -L`: follows redirects and uses URL credentials, the proxy variables and the system's CA
+// certificates. The body is not decoded, whatever its Content-Encoding.
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { get as getHttps, Agent as HttpsAgent } from "node:https";
@@ -9,7 +9,7 @@ import { FETCH_REDIRECTS_MAX } from "./limits.ts";
 
 export type WebSource = (url: URL, signal: AbortSignal) => Promise<IncomingMessage>;
 
-/** @param environment where `http_proxy`, `https_proxy` and `no_proxy` are looked for */
+/** @param environment the source of `http_proxy`, `https_proxy` and `no_proxy` */
 export function webSource(environment: NodeJS.ProcessEnv): WebSource {
   const { http_proxy, https_proxy, no_proxy, HTTPS_PROXY, NO_PROXY } = environment;
   const proxyEnv = { http_proxy, https_proxy: https_proxy ?? HTTPS_PROXY, no_proxy: no_proxy ?? NO_PROXY };
@@ -28,7 +28,7 @@ export function webSource(environment: NodeJS.ProcessEnv): WebSource {
   };
 }
 
-/** Node's own and the system's; an older Node cannot say them, and takes its own. */
+/** Returns Node's and the system's CA certificates. Older Node versions cannot list them and use only their own. */
 function certificates(): { ca?: string[] } {
   if (!("getCACertificates" in tls)) return {};
   return { ca: [...new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")])] };
@@ -48,24 +48,24 @@ async function follow(ask: (url: URL) => ReturnType<typeof getHttp>, first: URL)
     }
     url = next(url, headers.location);
   }
-  throw new Error(`it was redirected more than ${FETCH_REDIRECTS_MAX} times`);
+  throw new Error(`redirected more than ${FETCH_REDIRECTS_MAX} times`);
 }
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 async function answer(request: ReturnType<typeof getHttp>): Promise<IncomingMessage> {
-  // Also when the response is there: that fails then too, and tells its reader.
+  // Stays registered after the response arrives. Later errors reach the reader through the response stream.
   request.on("error", () => undefined);
   const [response] = (await once(request, "response")) as [IncomingMessage];
   return response;
 }
 
-/** A password is for the server that it was given for. */
+/** Credentials are forwarded only to the same origin. */
 function next(from: URL, location: string): URL {
-  if (!URL.canParse(location, from.href)) throw new Error("it was redirected to what is no valid URL");
+  if (!URL.canParse(location, from.href)) throw new Error("redirected to an invalid URL");
   const to = new URL(location, from.href);
   if (to.protocol !== "http:" && to.protocol !== "https:") {
-    throw new Error(`it was redirected to the scheme "${to.protocol.slice(0, -1)}"`);
+    throw new Error(`redirected to the unsupported scheme "${to.protocol.slice(0, -1)}"`);
   }
   if (to.origin === from.origin && to.username === "" && to.password === "") {
     to.username = from.username;

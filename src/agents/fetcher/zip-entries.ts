@@ -1,4 +1,4 @@
-// The entries of a zip archive, read by the library `yauzl` and written by the sandbox's own rules.
+// Extracts a zip archive: the `yauzl` library parses it, and SandboxWriter writes the entries safely.
 import { isUtf8 } from "node:buffer";
 import { addAbortSignal } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -9,14 +9,14 @@ const FILE_MODE = 0o644;
 const TYPE_BITS = 0o170000;
 const FOLDER_TYPE = 0o040000;
 const LINK_TYPE = 0o120000;
-/** The system that made an entry, in the upper byte of its version. */
+/** The id for Unix in the upper byte of an entry's "version made by" field. */
 const UNIX = 3;
-/** Longer than any path: an entry that says to be a link and has more is none. Bytes. */
+/** Maximum size of a symlink entry. No valid path is longer. */
 const LINK_BYTES_MAX = 4096;
 
-/** Rejects with a text that names the entry that cannot be written. */
+/** Rejects with an error that names the entry that cannot be written. */
 export async function extractZip(path: string, writer: SandboxWriter, signal: AbortSignal): Promise<void> {
-  // Few agents ever need it, and each would wait for it at its start.
+  // Loaded lazily: few agents need it, and it would slow down every agent's startup.
   const { openPromise } = await import("yauzl");
   const zip = await openPromise(path, { lazyEntries: true, autoClose: false });
   try {
@@ -50,7 +50,7 @@ async function write(zip: ZipFile, entry: Entry, writer: SandboxWriter, signal: 
   await writer.link(fileName, target.toString(), modified);
 }
 
-/** Programs of Unix write a name as its file has it, and often do not say that it is in UTF-8. */
+/** Unix tools store a name's raw bytes and often do not set the UTF-8 flag. */
 function nameOf(entry: Entry): string {
   const { fileName, fileNameRaw } = entry;
   return isOfUnix(entry) && isUtf8(fileNameRaw) ? fileNameRaw.toString("utf8") : fileName;

@@ -1,5 +1,5 @@
-// Containers without a task: those that an executor, an operator, a session or a check has launched. Whoever launched one asks
-// for its end.
+// Lifecycle hooks for containers without a task, launched by an executor, an operator, a session or a check. The
+// launching client waits for the exit.
 import { answerLaunch, answerWaits } from "../callers.ts";
 import type { ContainerRecord } from "../records.ts";
 import type { ContainerEnd, KindRules } from "./rules.ts";
@@ -9,7 +9,7 @@ export const bareRules: KindRules = {
     answerLaunch(core, containerId, { status: 200, text: "" });
   },
   resumed() {
-    // Nobody waits for it any more; who launched it asks again.
+    // Waiting clients were disconnected by the restart and must call again.
   },
   ended(core, container, end) {
     container.exit = exitOf(container, end);
@@ -36,9 +36,9 @@ function exitOf(container: ContainerRecord, end: ContainerEnd): NonNullable<Cont
     case "cancelled":
       return { waitStatus: null, message: "Killed during launch" };
     case "vanished":
-      return { waitStatus: null, message: "The container ended and left no exit status" };
+      return { waitStatus: null, message: "The container terminated without an exit status" };
     case "dropped":
-      return { waitStatus: null, message: "The container ended while the agent was down" };
+      return { waitStatus: null, message: "The container terminated while the agent was down" };
   }
 }
 

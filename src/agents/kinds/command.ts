@@ -1,4 +1,5 @@
-// A container that is a task: of a command task, or of a task in a pod. The agent stands in for Mesos' own executors.
+// Lifecycle hooks for the container of a command task or of a task in a pod. The agent does the work of Mesos' built-in
+// executors.
 
 import { durationMs } from "../../contract/durations.ts";
 import { beginChecks, resumeChecks } from "../checks/checks.ts";
@@ -17,7 +18,7 @@ import type { ContainerEnd, KindRules } from "./rules.ts";
 export const commandRules: KindRules = {
   running(core, container) {
     if (container.ending !== null) return;
-    // A pod may have grown since its launch was begun.
+    // The pod may have gained tasks since this launch started.
     resizeExecutor(core, container);
     for (const task of tasksIn(core, container.containerId)) {
       enqueue(core, task, commandStatus(core, task, container, { state: "TASK_STARTING" }));
@@ -73,7 +74,7 @@ function statusOfExit(core: Core, container: ContainerRecord, task: TaskRecord, 
   return commandStatus(core, task, container, factsOfExit(container, exit.waitStatus));
 }
 
-/** A kill that was asked for counts for more than the exit code (MESOS-7975). */
+/** A requested kill takes precedence over the exit code (MESOS-7975). */
 function factsOfExit(container: ContainerRecord, waitStatus: number): StatusFacts {
   const message = `Command ${describeWaitStatus(waitStatus)}`;
   if (container.ending?.cause === "completion-time") {
@@ -82,7 +83,7 @@ function factsOfExit(container: ContainerRecord, waitStatus: number): StatusFact
   if (container.ending?.cause === "unhealthy") return { state: "TASK_KILLED", message, healthy: false };
   if (container.ending !== null) {
     const { by } = container.ending;
-    return { state: "TASK_KILLED", message: by === undefined ? message : `${message}, as '${by}' asked` };
+    return { state: "TASK_KILLED", message: by === undefined ? message : `${message}, as requested by '${by}'` };
   }
   return { state: waitStatus === 0 ? "TASK_FINISHED" : "TASK_FAILED", message };
 }

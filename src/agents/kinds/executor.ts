@@ -1,4 +1,5 @@
-// The container of a framework's own executor: it must subscribe in time, and its end is the end of its tasks.
+// Lifecycle hooks for a custom executor's container. The executor must subscribe in time, and its exit terminates its
+// tasks.
 import type { TaskStatusReason } from "../../contract/types.ts";
 import { type Core, perform, tasksIn } from "../core.ts";
 import { diskGiven } from "../disk-watch.ts";
@@ -12,20 +13,20 @@ import { agentStatus, type StatusFacts } from "../statuses.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory } from "./facts.ts";
 import type { ContainerEnd, KindRules } from "./rules.ts";
 
-/** Of a container of which no trace was left: as if SIGKILL had ended it. */
+/** Reported for a container that disappeared, as if SIGKILL had killed it. */
 const WAIT_STATUS_UNKNOWN = 9;
 
 export const executorRules: KindRules = {
   running(core, container) {
     awaitSubscription(core, container, core.settings.executorRegistrationMsMax);
-    // Tasks may have come since its launch was begun.
+    // Tasks may have been added since the launch started.
     resizeExecutor(core, container);
   },
   resumed(core, container) {
     const { executorRegistrationMsMax, executorReregistrationMsMax } = core.settings;
     const msMax = container.subscribed ? executorReregistrationMsMax : executorRegistrationMsMax;
     awaitSubscription(core, container, msMax);
-    // The order may have been written and not carried out.
+    // A GPU change may have been checkpointed but not applied.
     if (container.gpus !== undefined) {
       perform(core, { do: "show-gpus", spec: specNow(core, container), pid: container.pid });
     }
@@ -42,7 +43,7 @@ function awaitSubscription(core: Core, container: ContainerRecord, msMax: number
   core.deadlines.set(`register:${container.containerId}`, core.now.monotonicMs + msMax);
 }
 
-/** Told before the tasks' updates, as Mesos does. */
+/** Sent before the tasks' status updates, as in Mesos. */
 export function tellExited(core: Core, container: ContainerRecord, waitStatus: number): void {
   const { frameworkId, executorId, ending } = container;
   if (ending?.cause === "framework-gone") return;

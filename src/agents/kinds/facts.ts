@@ -1,4 +1,4 @@
-// What tasks are told of the end of their container, in the words of Mesos.
+// The status fields that report why a task's container terminated, with Mesos' states and reasons.
 import type { ContainerRecord } from "../records.ts";
 import type { StatusFacts } from "../statuses.ts";
 
@@ -11,20 +11,20 @@ export const killedDuringLaunch: StatusFacts = {
 export const vanished: StatusFacts = {
   state: "TASK_FAILED",
   reason: "REASON_EXECUTOR_TERMINATED",
-  message: "The container ended and left no exit status",
+  message: "The container terminated without an exit status",
 };
 
 export function notLaunched(message: string): StatusFacts {
   return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message };
 }
 
-/** @param megabytes what it was given */
+/** @param megabytes the container's disk allocation */
 export function outOfDisk(megabytes: number): StatusFacts {
   const resource = { name: "disk", type: "SCALAR", scalar: { value: megabytes } } as const;
   return {
     state: "TASK_FAILED",
     reason: "REASON_CONTAINER_LIMITATION_DISK",
-    message: `Disk usage exceeds quota: the container took more than its ${megabytes} MB`,
+    message: `Disk usage exceeds quota: the container used more than its ${megabytes} MB`,
     limitation: { resources: [resource] },
   };
 }
@@ -35,7 +35,7 @@ export function outOfMemory(container: ContainerRecord): StatusFacts {
     return {
       state: "TASK_FAILED",
       reason: "REASON_CONTAINER_LIMITATION_MEMORY",
-      message: "The kernel ended a process of the container: the machine had no memory left",
+      message: "The kernel killed a process of the container: the machine ran out of memory",
     };
   }
   const megabytes = memoryBytes / (1024 * 1024);

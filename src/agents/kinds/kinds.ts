@@ -1,4 +1,4 @@
-// The rules of each kind of container.
+// Maps each container kind to its lifecycle hooks.
 import { type ContainerKind, type ContainerRecord, kindOf } from "../records.ts";
 import { bareRules } from "./bare.ts";
 import { commandRules } from "./command.ts";

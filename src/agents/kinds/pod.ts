@@ -1,4 +1,5 @@
-// A pod has no process of its own: it runs as long as something in it does. The cluster knows it as an executor.
+// Lifecycle hooks for a pod. A pod has no process and runs as long as one of its containers does. The master sees it as
+// an executor.
 
 import { childrenIn } from "../core.ts";
 import { launchWithFiles } from "../fetcher/files-first.ts";
@@ -14,7 +15,7 @@ export const podRules: KindRules = {
     }
   },
   resumed() {
-    // What is in it is looked at by itself.
+    // The pod's containers are recovered individually.
   },
   ended(core, pod, end) {
     if (end.how === "exited") tellExited(core, pod, end.exit.waitStatus);

@@ -1,25 +1,25 @@
-// What differs between the kinds of containers: what a start and an end mean, and who is told. The life itself is the same
-// for all of them: lifecycle.ts.
+// The hooks that differ between container kinds: what to do, and whom to notify, on start and exit. The lifecycle
+// itself is shared: see supervisor/lifecycle.ts.
 import type { Core } from "../core.ts";
 import type { ContainerRecord } from "../records.ts";
 import type { ContainerExit, RuntimeFailureCode } from "../runtime.ts";
 
-/** How a container came to its end. */
+/** How a container terminated. */
 export type ContainerEnd =
   | { readonly how: "exited"; readonly exit: ContainerExit }
-  /** Nobody knows how. */
+  /** The container is gone and its exit status is unknown. */
   | { readonly how: "vanished" }
   | { readonly how: "not-launched"; readonly message: string; readonly code?: RuntimeFailureCode }
-  /** The order to end it came before it ran. */
+  /** The container was terminated before it ran. */
   | { readonly how: "cancelled" }
-  /** It was about to be launched when the agent was restarted: it may have begun, so it is not launched again. */
+  /** The agent restarted during the launch. The container may have run, so it is not launched again. */
   | { readonly how: "dropped" };
 
 export interface KindRules {
-  /** It runs, for the first time that the agent knows of it. */
+  /** Called when the agent first learns that the container is running. */
   running(core: Core, container: ContainerRecord): void;
-  /** The agent was restarted, and it runs on. */
+  /** Called after an agent restart if the container is still running. */
   resumed(core: Core, container: ContainerRecord): void;
-  /** Its last word to whoever waits for it; it is on record as ended. */
+  /** Called after the container has been recorded as terminated, to notify its tasks or waiting clients. */
   ended(core: Core, container: ContainerRecord, end: ContainerEnd): void;
 }

@@ -1,4 +1,4 @@
-// Resources as the older endpoints write them: one object of numbers and texts, whatever the reservations.
+// Renders resources as the legacy endpoints do: one object of numbers and strings, summed over reservations.
 import type { Resource } from "../../contract/types.ts";
 
 export type Json = { readonly [field: string]: unknown };
@@ -28,7 +28,7 @@ function itemsOf({ set }: Resource): readonly string[] {
   return set?.item ?? [];
 }
 
-/** Those that touch are one. */
+/** Merges adjacent ranges. */
 function rangesIn(resources: readonly Resource[]): readonly string[] {
   const ranges = resources.flatMap(({ ranges }) => ranges?.range ?? []).sort((a, b) => a.begin - b.begin);
   const merged: { begin: number; end: number }[] = [];
@@ -40,13 +40,13 @@ function rangesIn(resources: readonly Resource[]): readonly string[] {
   return merged.map(({ begin, end }) => `${begin}-${end}`);
 }
 
-/** With reservations in a list of their own, as the v1 API has them. */
+/** Converts to the v1 API's format, with a `reservations` list. */
 export function refined({ role, ...resource }: Resource): Resource {
   if (role === undefined || role === "*" || resource.reservations !== undefined) return resource;
   return { ...resource, reservations: [{ type: "STATIC", role }] };
 }
 
-/** The role that a resource is reserved for in the end; null if for none. */
+/** Returns the role of the last reservation, or null if the resource is unreserved. */
 export function reservedRole({ reservations, role }: Resource): string | null {
   const last = reservations?.at(-1)?.role;
   if (last !== undefined) return last;

@@ -1,4 +1,4 @@
-// The agent's containers with what they use. Nothing is measured unless somebody asks.
+// Lists the agent's containers with their resource usage, which is measured on demand.
 import type {
   AgentCallGetContainers,
   AgentResponseGetContainers,
@@ -33,7 +33,7 @@ export async function getContainers(
   return { containers: containers.map(({ source: _source, ...shown }) => shown) };
 }
 
-/** Those that run: executors, and others if they are asked for. */
+/** Lists the running executors, and nested and standalone containers if requested. */
 export async function shownContainers(
   facts: AgentFacts,
   { show_nested, show_standalone }: AgentCallGetContainers,
@@ -69,7 +69,7 @@ async function shownContainer(
   };
 }
 
-/** In a pod runs nothing but what is in its containers. */
+/** A pod has no process, so its usage is the sum over its containers. */
 async function usageWithin(
   facts: AgentFacts,
   { containerId, pid }: ContainerRecord,
@@ -83,7 +83,7 @@ async function usageWithin(
   return measured.filter((each) => each !== null).reduce<ResourceStatistics | null>(sumOf, null);
 }
 
-/** Numbers add up, but for the moment that they are of. */
+/** Adds all numeric fields except the timestamp. */
 function sumOf(sum: ResourceStatistics | null, other: ResourceStatistics): ResourceStatistics {
   const before = new Map<string, unknown>(Object.entries(sum ?? {}));
   const fields = Object.entries(other).map(([name, value]) => {
@@ -93,7 +93,7 @@ function sumOf(sum: ResourceStatistics | null, other: ResourceStatistics): Resou
   return { ...sum, ...Object.fromEntries(fields), timestamp: other.timestamp };
 }
 
-/** Only of those that stand for an executor: a nested one says by its parent whose it is. */
+/** Only top-level framework containers have these fields. A nested container is identified by its parent. */
 function executorFields(
   facts: AgentFacts,
   container: ContainerRecord,
@@ -113,7 +113,7 @@ function heldBy(facts: AgentFacts, { containerId, executor }: ContainerRecord): 
   return [...(executor?.resources ?? []), ...live.flatMap(({ info }) => info.resources ?? [])];
 }
 
-/** `soft`: what it is sure to get; it may use more where there is more. */
+/** A soft limit is the guaranteed amount. The container may use more if it is available. */
 function limitsOf({ spec, limits }: ContainerRecord, held: readonly Resource[]): Partial<ResourceStatistics> {
   const { cpuHard, cpuMillis, memoryBytes } = limits ?? spec.limits;
   return {

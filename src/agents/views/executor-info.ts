@@ -1,16 +1,16 @@
-// The executor of a container. A command task has none of its own; what Mesos says of its command executor is said of the
-// container itself, so that lists of executors hold every task.
+// Builds a container's ExecutorInfo. A command task has no executor, so it gets a synthetic one like Mesos' command
+// executor, and executor listings cover every task.
 import type { ExecutorInfo, Task } from "../../contract/types.ts";
 import { withoutSecrets } from "../../contract/without-secrets.ts";
 import type { ContainerRecord } from "../records.ts";
 import type { ContainerSpec } from "../runtime.ts";
 
-/** Characters of a command in a name, and of one that is cut. */
+/** A command that is longer than this is truncated to TRUNCATED_CHARACTERS in the executor's name. */
 const COMMAND_CHARACTERS_MAX = 15;
 const CUT_CHARACTERS = 12;
 const NANOSECONDS_PER_MS = 1_000_000n;
 
-/** @param tasks of the container: that of a command lends it its labels and what it is found by */
+/** @param tasks the container's tasks; a command task provides the labels and discovery info */
 export function executorInfoOf(container: ContainerRecord, tasks: readonly Task[]): ExecutorInfo {
   const { executor, executorId, frameworkId, spec, graceMs } = container;
   if (executor !== null) return withoutSecrets(executor);
@@ -30,7 +30,7 @@ export function executorInfoOf(container: ContainerRecord, tasks: readonly Task[
   };
 }
 
-/** Enough to know it by, and too little for the passwords in it. */
+/** Truncates the command, so that it is recognizable but unlikely to expose passwords. */
 function commandText({ argv }: ContainerSpec): string {
   const [program, flag, script = ""] = argv;
   if (program === "/bin/sh" && flag === "-c") return `sh -c '${cut(script)}'`;

@@ -1,4 +1,4 @@
-// What the views look at: the supervisor's records as they are at this moment, none of which they change.
+// The read-only part of the supervisor's state from which the views are rendered.
 
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Core } from "../core.ts";
@@ -24,7 +24,7 @@ export type AgentFacts = Readonly<
   >
 >;
 
-/** Of a framework's containers, those that stand for an executor: the others are in these. */
+/** Returns a framework's top-level containers, each of which represents an executor. */
 export function executorsIn(facts: AgentFacts, frameworkId: string): readonly ContainerRecord[] {
   const all = [...(facts.containersOf.get(frameworkId) ?? [])].flatMap(
     (id) => facts.containers.get(id) ?? [],
@@ -32,7 +32,7 @@ export function executorsIn(facts: AgentFacts, frameworkId: string): readonly Co
   return all.filter(({ parent }) => parent === undefined);
 }
 
-/** Those of the container and of the containers in it. */
+/** Returns the tasks of a container and of its nested containers. */
 export function tasksWithin(facts: AgentFacts, id: ContainerId): readonly TaskRecord[] {
   const own = [...(facts.tasksOf.get(id) ?? [])].flatMap((key) => facts.tasks.get(key) ?? []);
   const inner = [...(facts.childrenOf.get(id) ?? [])].flatMap((child) => tasksWithin(facts, child));

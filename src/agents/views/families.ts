@@ -1,4 +1,4 @@
-// The agent in Prometheus' form.
+// The agent's Prometheus metrics.
 import { counter, type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
 import { scalarOf } from "./amounts.ts";
 import type { AgentFacts } from "./facts.ts";
@@ -7,7 +7,7 @@ import { usedResources } from "./state.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-/** How each scalar is called, and its base unit. */
+/** Each scalar resource, its metric name and the factor to the metric's base unit. */
 const UNITS = [
   ["cpus", "cpus", 1],
   ["gpus", "gpus", 1],
@@ -23,39 +23,39 @@ export function agentFamilies(
   const { live, ended } = taskSums(facts);
   const { registering, running, terminated } = containerSums(facts);
   return [
-    gauge("tepui_agent_info", "Always 1; the labels say which agent this is.", [
+    gauge("tepui_agent_info", "Always 1; the labels identify the agent.", [
       [{ agent: agentId ?? "", hostname: settings.info.hostname, version: about.version }, 1],
     ]),
-    gauge("tepui_agent_registered", "1 if a master has registered the agent.", about.isRegistered ? 1 : 0),
-    gauge("tepui_agent_draining", "1 if the agent is being drained.", facts.drain === null ? 0 : 1),
+    gauge("tepui_agent_registered", "1 if the agent is registered with a master.", about.isRegistered ? 1 : 0),
+    gauge("tepui_agent_draining", "1 if the agent is draining.", facts.drain === null ? 0 : 1),
     ...resourceFamilies(facts),
-    gauge("tepui_agent_frameworks", "Frameworks that have something here.", frameworks.size),
-    gauge("tepui_agent_tasks", "Tasks that are not over, by state.", by("state", live)),
-    counter("tepui_agent_tasks_ended_total", "Tasks that ended, by state.", by("state", ended)),
+    gauge("tepui_agent_frameworks", "Frameworks with tasks or executors on this agent.", frameworks.size),
+    gauge("tepui_agent_tasks", "Non-terminal tasks, by state.", by("state", live)),
+    counter("tepui_agent_tasks_ended_total", "Tasks that reached a terminal state, by state.", by("state", ended)),
     gauge(
       "tepui_agent_containers",
-      "Containers that have not ended, by state.",
+      "Live containers, by state.",
       by("state", { registering, running }),
     ),
-    counter("tepui_agent_containers_ended_total", "Containers that ended.", terminated),
+    counter("tepui_agent_containers_ended_total", "Containers that terminated.", terminated),
     counter(
       "tepui_agent_launch_failures_total",
-      "Containers that did not come to run.",
+      "Containers that failed to launch.",
       traffic.launchFailures,
     ),
     counter(
       "tepui_agent_status_updates_total",
-      "News of tasks; invalid: of one that is over.",
+      "Task status updates; invalid means that the update was dropped.",
       by("outcome", { ...traffic.statusUpdates }),
     ),
     counter(
       "tepui_agent_messages_total",
-      "Messages between frameworks and executors; invalid: to one that is not there.",
+      "Messages between frameworks and executors; invalid means that the executor was not connected.",
       by("outcome", { ...traffic.messages }),
     ),
     gauge(
       "tepui_agent_sandboxes_kept",
-      "Sandboxes of what is over that are not deleted yet.",
+      "Sandboxes of terminated containers that await garbage collection.",
       sandboxes.size,
     ),
   ];
@@ -65,7 +65,7 @@ function resourceFamilies(facts: AgentFacts): readonly Family[] {
   const used = usedResources(facts);
   const total = facts.settings.info.resources ?? [];
   return UNITS.map(([scalar, name, unit]) =>
-    gauge(`tepui_agent_${name}`, "What the agent has, and what tasks use of it.", [
+    gauge(`tepui_agent_${name}`, "The agent's total amount of the resource, and the amount that tasks use.", [
       [{ kind: "total" }, scalarOf(total, scalar) * unit],
       [{ kind: "used" }, scalarOf(used, scalar) * unit],
     ]),

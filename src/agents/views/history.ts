@@ -1,5 +1,5 @@
-// What the agent still says of tasks, executors and frameworks that are over: as much as Mesos' agent. Each is a record of its own
-// beside those of what lives, and becomes durable in the batch that forgets it there. Their files are kept by other rules.
+// The completed tasks, executors and frameworks that the agent still lists, with the same limits as Mesos. Each is
+// checkpointed in the same batch that deletes its live record. Sandboxes have their own retention rules.
 import type { FrameworkInfo, Task, TaskState } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { EXECUTORS_REMEMBERED_MAX, FRAMEWORKS_REMEMBERED_MAX, TASKS_REMEMBERED_MAX } from "../limits.ts";
@@ -25,7 +25,7 @@ export interface PastFramework {
   readonly executors: readonly PastExecutor[];
 }
 
-/** With the number of its record. */
+/** A value with its checkpoint record's sequence number. */
 interface Numbered<T> {
   readonly number: number;
   readonly value: T;
@@ -38,26 +38,29 @@ interface KeptExecutor extends Numbered<PastExecutorFacts> {
 export class History {
   readonly #save: (key: string, record: PastRecord | null) => void;
   #next = 1;
-  /** Tasks that are over, by the container that was theirs and is not forgotten yet. */
+  /** Completed tasks of containers that still have a live record. */
   readonly #tasks = new Map<ContainerId, Numbered<Task>[]>();
   readonly #executors = new Map<string, KeptExecutor[]>();
-  /** The one that ended last is the last. */
+  /** In order of completion. */
   readonly #frameworks = new Map<string, Numbered<FrameworkInfo>>();
   readonly #ends = new Map<TaskState, number>();
   #executorsEnded = 0;
 
-  /** @param save takes what is to be on disk from now on; null for what is not */
+  /** @param save checkpoints a record, or deletes it if given null */
   constructor(save: (key: string, record: PastRecord | null) => void) {
     this.#save = save;
   }
 
-  /** Its end has been acknowledged. @param executor the container that stands for it; null if it never had one */
+  /**
+   * Records a task whose terminal update has been acknowledged.
+   * @param executor the task's top-level container; null if it never had one
+   */
   taskEnded(task: TaskRecord, executor: ContainerId | null, agentId: string): void {
     this.#ends.set(task.state, (this.#ends.get(task.state) ?? 0) + 1);
     if (executor !== null) this.#add({ kind: "task", containerId: executor, task: taskOf(task, agentId) });
   }
 
-  /** And every task of it. @param container one that is in no other */
+  /** Records a top-level container after it and all its tasks have completed. */
   containerEnded(container: ContainerRecord): void {
     if (kindOf(container) === "standalone") return;
     this.#executorsEnded += 1;
@@ -66,19 +69,19 @@ export class History {
     this.#add({ kind: "executor", frameworkId, executor: { containerId, info, sandbox } });
   }
 
-  /** It has nothing on this agent any more; it may come back. */
+  /** Records a framework that has no tasks or executors left on this agent. It may become active again. */
   frameworkEnded(frameworkId: string, info: FrameworkInfo): void {
     this.frameworkBegun(frameworkId);
     this.#add({ kind: "framework", frameworkId, info });
   }
 
-  /** A framework of which there is something on the agent is not over. */
+  /** Removes a framework from the completed list because it is active again. */
   frameworkBegun(frameworkId: string): void {
     this.#forget(this.#frameworks.get(frameworkId));
     this.#frameworks.delete(frameworkId);
   }
 
-  /** From the disk: in the order in which they were saved. */
+  /** Loads a checkpointed record. Records must be loaded in the order in which they were saved. */
   restore(number: number, record: PastRecord): void {
     this.#next = Math.max(this.#next, number + 1);
     if (record.kind === "task") this.#keepTask(record.containerId, { number, value: record.task });
@@ -100,7 +103,7 @@ export class History {
     return [...this.#frameworks].map(([id, { value }]) => ({ info: value, executors: this.executorsOf(id) }));
   }
 
-  /** Since the agent's start: how many tasks came to each end. */
+  /** Returns the number of tasks that completed in this state since the agent started. */
   endsOf(state: TaskState): number {
     return this.#ends.get(state) ?? 0;
   }

@@ -1,4 +1,4 @@
-// What the agent has, in the messages of its v1 API.
+// Renders the agent's state as v1 API responses.
 import type {
   AgentInfo,
   AgentResponseGetAgent,
@@ -25,7 +25,7 @@ export function getState(facts: AgentFacts): AgentResponseGetState {
   };
 }
 
-/** `terminated`: the framework has not acknowledged the end yet. */
+/** `terminated_tasks` are terminal but not yet acknowledged by their framework. */
 export function getTasks(facts: AgentFacts): AgentResponseGetTasks {
   const { history } = facts;
   const tasks = [...facts.tasks.values()];
@@ -43,7 +43,7 @@ export function getTasks(facts: AgentFacts): AgentResponseGetTasks {
   };
 }
 
-/** Nothing of it runs yet. */
+/** Whether the task has neither started nor been delivered to its executor. */
 export function isQueued({ state, delivered }: TaskRecord): boolean {
   return state === "TASK_STAGING" && !delivered;
 }
@@ -62,7 +62,7 @@ export function getExecutors(facts: AgentFacts): AgentResponseGetExecutors {
   };
 }
 
-/** Those that are there, and those that are over. */
+/** Returns a container's live and completed tasks. */
 export function tasksOf(facts: AgentFacts, id: ContainerId): readonly Task[] {
   return [...tasksWithin(facts, id).map((task) => shownTask(facts, task)), ...facts.history.tasksOf(id)];
 }

@@ -1,4 +1,4 @@
-// The agent's metrics under Mesos' names, as far as it knows them.
+// The agent's metrics under Mesos' names.
 import { type MachineLoad, machineMetrics } from "../../contract/metrics/machine.ts";
 import type { TaskState } from "../../contract/types.ts";
 import { scalarOf } from "./amounts.ts";
@@ -9,7 +9,7 @@ const SCALARS = ["cpus", "gpus", "mem", "disk"] as const;
 const LIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
 const END_STATES = ["TASK_FINISHED", "TASK_FAILED", "TASK_KILLED", "TASK_LOST", "TASK_GONE"] as const;
 
-/** In the order of their names. */
+/** Returns the metrics sorted by name. */
 export function metricsOf(
   facts: AgentFacts,
   about: { readonly uptimeMs: number; readonly isRegistered: boolean; readonly machine: MachineLoad },
@@ -30,13 +30,13 @@ export function metricsOf(
   return Object.entries(metrics).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Of what agents have no part of: nothing can be taken back from a task, and nobody provides resources from outside. */
+/** Metrics for features that this agent lacks: preemption and resource providers. */
 const ALWAYS_ZERO = [
   "resource_provider_manager/events/disconnect",
   "resource_provider_manager/events/subscribe",
   "resource_provider_manager/subscribed",
   "slave/executors_preempted",
-  // An agent that cannot read its records does not start.
+  // An agent that cannot recover its checkpoints does not start.
   "slave/recovery_errors",
 ] as const;
 
@@ -51,7 +51,7 @@ function trafficMetrics({ traffic }: AgentFacts): Readonly<Record<string, number
   };
 }
 
-/** Nothing is revocable here. */
+/** The agent has no revocable resources. */
 function resourceGauges(facts: AgentFacts): Readonly<Record<string, number>> {
   const used = usedResources(facts);
   const gauges = SCALARS.flatMap((name) => {
@@ -67,10 +67,10 @@ function resourceGauges(facts: AgentFacts): Readonly<Record<string, number>> {
   return Object.fromEntries(gauges);
 }
 
-/** By state without its prefix: `running`. */
+/** Task counts by state name without the prefix, such as `running`. */
 interface TaskSums {
   readonly live: Readonly<Record<string, number>>;
-  /** Tasks count from their end on, whether it has been acknowledged or not. */
+  /** Includes terminal tasks that are not yet acknowledged. */
   readonly ended: Readonly<Record<string, number>>;
 }
 
@@ -95,7 +95,7 @@ function shortName(state: TaskState): string {
   return state.slice("TASK_".length).toLowerCase();
 }
 
-/** One that is told to end counts as running too, until it has ended. */
+/** A terminating container also counts as running until it exits. */
 export function containerSums({ containers, history }: AgentFacts): Readonly<Record<ContainerState, number>> {
   const all = [...containers.values()];
   const live = all.filter(({ phase }) => phase !== "ended");

@@ -1,5 +1,5 @@
-// GET /state: the agent in the form that Mesos had before its v1 API, which web pages and scripts read (list (g)). It says
-// `slave` for agent; times are seconds.
+// GET /state in Mesos' pre-v1 format, which web UIs and scripts still read. It says `slave` for agent, and times are in
+// seconds.
 
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import { encodeJson } from "../../contract/codec.ts";
@@ -23,14 +23,14 @@ import { drainFields, isQueued, shownTask } from "./lists.ts";
 
 const MS_PER_SECOND = 1_000;
 const NANOSECONDS_PER_SECOND = 1_000_000_000n;
-/** What frameworks may rely on here. */
+/** The agent capabilities that are advertised. */
 const CAPABILITIES = ["MULTI_ROLE", "HIERARCHICAL_ROLE", "RESERVATION_REFINEMENT", "AGENT_DRAINING"];
 
 export interface AboutAgent {
   readonly flags: Readonly<Record<string, string>>;
   /** Wall clock. */
   readonly startedMs: number;
-  /** `host:port` of the master that it is connected to. */
+  /** `host:port` of the connected master. */
   readonly master: string | null;
 }
 
@@ -76,7 +76,7 @@ function masterName(master: string | null): Json {
   return address?.ok ? { master_hostname: address.value.host } : {};
 }
 
-/** What live containers hold, whether or not they use it. */
+/** Returns the resources allocated to live executors and tasks, regardless of actual usage. */
 export function usedResources(facts: AgentFacts): readonly Resource[] {
   const live = [...facts.containers.values()].filter(({ phase }) => phase !== "ended");
   const tasks = [...facts.tasks.values()].filter(({ state }) => !isTerminal(state));
@@ -127,7 +127,7 @@ function pastExecutor(facts: AgentFacts, executor: PastExecutor): Json {
   return executorOf(facts, executor, []);
 }
 
-/** @param tasks that are not over */
+/** @param tasks the executor's tasks that have not completed */
 function executorOf(facts: AgentFacts, executor: PastExecutor, tasks: readonly TaskRecord[]): Json {
   const { containerId, info, sandbox } = executor;
   const live = tasks.filter(({ state }) => !isTerminal(state));
@@ -208,7 +208,7 @@ function byRole<Shown>(
   );
 }
 
-/** With its role in the old place too, unless the reservation is one that was refined. */
+/** Also sets the legacy `role` field, unless the reservation is refined. */
 function fullResource(resource: Resource): Json {
   const { reservations = [] } = resource;
   const [only] = reservations;
@@ -224,7 +224,7 @@ function attributeValue({ type, scalar, text, ranges, set }: Attribute): unknown
   return `[${(ranges?.range ?? []).map(({ begin, end }) => `${begin}-${end}`).join(", ")}]`;
 }
 
-/** A message under its name, as the v1 API would write it; nothing if there is none. */
+/** Renders a message as a JSON field in the v1 API's encoding; an empty object if the message is undefined. */
 function part<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
   return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

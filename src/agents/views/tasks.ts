@@ -1,4 +1,4 @@
-// A task as the lists of the v1 API show it: without its command and its data, which are its framework's.
+// Converts a task record to the v1 API's Task, which omits the framework's command and data.
 import type { Task, TaskStatus } from "../../contract/types.ts";
 import { withoutSecrets } from "../../contract/without-secrets.ts";
 import type { TaskRecord } from "../records.ts";
@@ -30,12 +30,15 @@ export function taskOf(record: TaskRecord, agentId: string): Task {
   };
 }
 
-/** Oldest first; of several in a row with one state the last. */
+/** Returns the statuses oldest first, keeping only the last of consecutive ones with the same state. */
 function statusesOf({ settled = [], updates }: TaskRecord): readonly TaskStatus[] {
   return updates.reduce(withStatus, settled);
 }
 
-/** The list with one more status in it, whose data are its framework's alone. */
+/**
+ * Appends a status without its `data`, which is private to the framework. Replaces the last one if the state is the
+ * same.
+ */
 export function withStatus(statuses: readonly TaskStatus[], status: TaskStatus): readonly TaskStatus[] {
   const { data: _data, ...shown } = status;
   const isRepeated = statuses.at(-1)?.state === status.state;

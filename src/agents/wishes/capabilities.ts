@@ -1,4 +1,4 @@
-// Capabilities by their names, and those that containers commonly have.
+// Linux capability names, and the default set for containers.
 import type { Capabilities, LinuxWishes } from "./types.ts";
 
 export const COMMON_CAPABILITIES: readonly string[] = [
@@ -18,7 +18,7 @@ export const COMMON_CAPABILITIES: readonly string[] = [
   "CAP_SYS_CHROOT",
 ];
 
-/** By their numbers. */
+/** Indexed by capability number. */
 export const ALL_CAPABILITIES: readonly string[] = [
   "CAP_CHOWN",
   "CAP_DAC_OVERRIDE",
@@ -65,7 +65,7 @@ export const ALL_CAPABILITIES: readonly string[] = [
 
 const ALL = "ALL";
 
-/** `net_admin`, `CAP_NET_ADMIN` or `all`; undefined for none that there is. */
+/** Accepts forms such as `net_admin`, `CAP_NET_ADMIN` and `all`. Returns undefined for an unknown name. */
 export function capabilityNamed(text: string): string | undefined {
   const name = text.trim().toUpperCase();
   if (name === ALL) return ALL;
@@ -73,7 +73,7 @@ export function capabilityNamed(text: string): string | undefined {
   return ALL_CAPABILITIES.includes(full) ? full : undefined;
 }
 
-/** The common ones with changes, as docker makes them: what is added stays, whatever else is dropped. */
+/** Applies Docker's `cap-add` and `cap-drop` to the default set. Adding takes precedence over dropping. */
 export function changedCapabilities(
   added: readonly string[],
   dropped: readonly string[],
@@ -85,14 +85,14 @@ export function changedCapabilities(
   return { bounding, ...(added.includes(ALL) ? { isAll: true } : {}) };
 }
 
-/** Those that root has in the container. */
+/** Returns the capabilities that root has in the container. */
 export function capabilitiesOf({ capabilities }: LinuxWishes): readonly string[] {
   return capabilities?.bounding ?? COMMON_CAPABILITIES;
 }
 
 /**
- * With all of them in so many words, where all are wished: those that the agent itself could have, for it can give no others.
- * @param status text of /proc/self/status
+ * Expands "all capabilities" to the agent's own bounding set, because the agent cannot grant more.
+ * @param status the contents of /proc/self/status
  */
 export function withAllCapabilities(linux: LinuxWishes, status: string): LinuxWishes {
   const { privileged, capabilities } = linux;

@@ -1,12 +1,12 @@
-// From CommandInfo to the words of the command, with what the image says of it. Containers of type DOCKER follow
-// docker, others Mesos' own table.
+// Converts a CommandInfo to argv, taking the image's entrypoint and command into account. Containers of type DOCKER
+// follow Docker's rules; others follow Mesos'.
 import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import { MAX_ARGUMENT_BYTES } from "../runtimes/limits.ts";
 
 type Words = Pick<ContainerSpec, "argv" | "imageCommand">;
 
-/** @param entrypoint that the task gives itself, as docker's option */
+/** @param entrypoint the value of Docker's `entrypoint` parameter, if any */
 export function wordsOf(command: CommandInfo, container?: ContainerInfo, entrypoint?: string): Words {
   const value = command.value ?? "";
   const isShell = value !== "" && command.shell !== false;
@@ -20,19 +20,19 @@ export function wordsOf(command: CommandInfo, container?: ContainerInfo, entrypo
   return { argv: command.arguments ?? [], imageCommand };
 }
 
-/** What of the command's form cannot be run; null if all can. */
+/** Describes why the command is unsupported, or returns null. */
 export function faultOfForm(command: CommandInfo, hasImage: boolean): string | null {
   if ((command.value ?? "") !== "") return null;
-  if (!hasImage) return "a command without value (the task has no image that would have one)";
-  // Mesos' table has an error there, for a shell needs something to run.
+  if (!hasImage) return "a command without value (the task has no image to provide one)";
+  // Mesos rejects this too, because a shell needs a command to run.
   return command.shell === true
     ? 'a shell command without value (with "shell": false the image\'s own command runs)'
     : null;
 }
 
 /**
- * In the argv form `value` is the program and `arguments` is argv with argv[0], for which the runtime has no use. For
- * docker they are only what follows the program; whoever repeats it there means the argv form.
+ * In Mesos' argv form, `value` is the program and `arguments` includes argv[0], which the runtime does not need. For
+ * Docker, `arguments` excludes the program; if the first one repeats it, the argv form is assumed.
  */
 function argumentsOf(command: CommandInfo, container?: ContainerInfo): readonly string[] {
   const words = command.arguments ?? [];
@@ -40,8 +40,8 @@ function argumentsOf(command: CommandInfo, container?: ContainerInfo): readonly 
 }
 
 /**
- * A script that is longer than one argument may be comes in several, which the shell puts together again. `$0` and `$@`
- * are what they are for a short one.
+ * Splits a script that exceeds the maximum argument size into several arguments, which the shell joins again. `$0` and
+ * `$@` are the same as for a short script.
  */
 function shellWords(script: string): readonly string[] {
   if (Buffer.byteLength(script) <= MAX_ARGUMENT_BYTES) return ["/bin/sh", "-c", script];
@@ -50,5 +50,5 @@ function shellWords(script: string): readonly string[] {
   return ["/bin/sh", "-c", `eval "set --; ${all}"`, "/bin/sh", ...pieces];
 }
 
-/** Characters, of which none has more than four bytes. */
+/** 32,000 characters of at most four bytes each fit in one argument. */
 const SCRIPT_PIECE = /.{1,32000}/gsu;

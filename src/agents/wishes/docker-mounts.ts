@@ -1,4 +1,4 @@
-// Mounts as docker's option `--mount` writes them: `type=bind,source=/data,target=/srv,readonly`.
+// Parses Docker's `--mount` option: `type=bind,source=/data,target=/srv,readonly`.
 import { normalTarget } from "../volume-places.ts";
 import type { Draft } from "./draft.ts";
 import { readTemporary, readVolume } from "./volume-texts.ts";
@@ -7,7 +7,7 @@ const KEYS: ReadonlySet<string> = new Set(
   "type source src target destination dst readonly ro bind-propagation tmpfs-size tmpfs-mode".split(" "),
 );
 
-/** @returns what is expected instead */
+/** @returns a description of the expected format if the value is invalid */
 export function readMountOption(value: string, draft: Draft): string | undefined {
   const pairs = value.split(",").map((part) => part.trim().split(/=(.*)/s));
   const given = new Map(pairs.map(([key = "", text]) => [key.toLowerCase(), text]));

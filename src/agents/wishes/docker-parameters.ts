@@ -1,4 +1,4 @@
-// DockerInfo.parameters: options of `docker run`, each read into the same wishes as what Mesos' own messages ask for.
+// Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
 // docs/containers.md lists them.
 import type { Parameter } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
@@ -12,10 +12,10 @@ import { readBytes, readSwitch } from "./sizes.ts";
 import { hasTerminal } from "./terminal.ts";
 import { readTemporary, readVolume } from "./volume-texts.ts";
 
-/** @returns what is expected instead, for a value that is none */
+/** @returns a description of the expected format if the value is invalid */
 type Reader = (value: string, draft: Draft) => string | undefined;
 
-/** Notes for docker itself and for who looks at its lists. */
+/** Accepted and ignored: these matter only to the Docker daemon and its listings. */
 const NOTES = ["annotation", "label", "log-driver", "log-opt", "name", "pull", "quiet", "rm", "sig-proxy"];
 
 const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
@@ -46,7 +46,7 @@ const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ["shm-size", (value, { linux }) => readSize(value, linux, "shmBytes")],
   ["sysctl", readSysctl],
   ["tmpfs", readTemporary],
-  // Read where terminals are.
+  // Only validated here; terminal.ts applies it.
   ["tty", (value) => (readSwitch(value) === undefined ? "true or false" : undefined)],
   ["ulimit", readLimit],
   ["user", text("user")],
@@ -58,7 +58,7 @@ export function readParameters(parameters: readonly Parameter[], draft: Draft): 
   for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {
     const reader = readers.get(key.trim());
     const name = `DockerInfo.parameters "${key}"`;
-    // Nobody could type into it otherwise.
+    // Supported only with a terminal, because otherwise the container has no input.
     if (key.trim() === "interactive" && hasTerminal(parameters)) continue;
     if (reader === undefined) draft.faults.push(name);
     else {
@@ -70,7 +70,7 @@ export function readParameters(parameters: readonly Parameter[], draft: Draft): 
 
 function text(key: "entrypoint" | "user"): Reader {
   return (value, draft) => {
-    if (value.trim() === "") return "a text";
+    if (value.trim() === "") return "a non-empty string";
     draft[key] = value.trim();
     return undefined;
   };
@@ -97,7 +97,7 @@ function readSize<Key extends string>(
 }
 
 function readGroup(value: string, { linux }: Draft): string | undefined {
-  if (!/^[\w.-]+$/.test(value.trim())) return "a group's name or number";
+  if (!/^[\w.-]+$/.test(value.trim())) return "a group name or id";
   linux.groups = [...(linux.groups ?? []), value.trim()];
   return undefined;
 }
@@ -108,7 +108,7 @@ function readHostname(value: string, { linux }: Draft): string | undefined {
   return undefined;
 }
 
-/** `NAME=value`; a name alone would take the value from docker's own environment. */
+/** `NAME=value`. A name alone is rejected, because Docker would take the value from its own environment. */
 function readVariable(value: string, { environment }: Draft): string | undefined {
   const [name = ""] = value.split("=", 1);
   if (name === "" || name === value) return "NAME=value";
@@ -131,9 +131,9 @@ function readCpus(value: string, { limits }: Draft): string | undefined {
   return undefined;
 }
 
-/** 0 and -1 are no limit. */
+/** 0 and -1 mean no limit. */
 function readPids(value: string, { limits }: Draft): string | undefined {
-  if (!/^\s*(-1|\d{1,9})\s*$/.test(value)) return "a whole number";
+  if (!/^\s*(-1|\d{1,9})\s*$/.test(value)) return "an integer";
   limits.pids = Math.max(0, Number(value));
   return undefined;
 }
@@ -203,7 +203,7 @@ function readFolder(value: string, draft: Draft): string | undefined {
   return undefined;
 }
 
-/** Labels of SELinux and profiles of AppArmor are for machines that have these; containers here run without. */
+/** Containers run without SELinux labels and AppArmor profiles, so only the options that disable them are accepted. */
 function readSecurity(value: string, { linux }: Draft): string | undefined {
   const [name = "", setting = ""] = value.trim().split(/[=:](.*)/s);
   if (name === "no-new-privileges") {

@@ -1,5 +1,5 @@
-// Where the readers of a task's messages gather what it wishes. A reader says what it cannot do in words that follow
-// "This agent does not support: ".
+// The container options while they are being parsed. Parsers describe unsupported requests in phrases that follow "This
+// agent does not support: ".
 import type { LinuxWishes, Mount } from "./types.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
@@ -7,9 +7,9 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 export interface Draft {
   readonly mounts: Mount[];
   readonly linux: Mutable<LinuxWishes>;
-  /** Variables that stand before the command's own. */
+  /** The command's variables and those of Docker's `env` parameters, which override them. */
   readonly environment: Record<string, string>;
-  /** Instead of the image's. */
+  /** Overrides the image's entrypoint. */
   entrypoint?: string;
   workingFolder?: string;
   user?: string;
@@ -21,11 +21,11 @@ export interface Draft {
   readonly faults: string[];
 }
 
-/** Instead of what the resources say. 0 for no limit. */
+/** Overrides the limits that are derived from the resources. 0 means no limit. */
 export interface LimitWishes {
   readonly memoryBytes?: number;
   readonly softMemoryBytes?: number;
-  /** Thousandths of a CPU: never more. */
+  /** Hard limit, in thousandths of a CPU. */
   readonly cpuQuotaMillis?: number;
   readonly pids?: number;
 }

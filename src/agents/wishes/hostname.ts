@@ -1,3 +1,3 @@
-// Names of hosts as Linux takes them: up to 64 characters.
+// A valid Linux hostname, of up to 64 characters.
 
 export const HOSTNAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,63}$/;

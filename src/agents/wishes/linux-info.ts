@@ -10,7 +10,7 @@ export function readLinuxInfo(info: LinuxInfo, draft: Draft): void {
   if (info.share_pid_namespace === true) linux.sharesPids = true;
   if (info.ipc_mode === "SHARE_PARENT") linux.sharesIpc = true;
   if (info.shm_size !== undefined) {
-    if (info.ipc_mode === "SHARE_PARENT") draft.faults.push("LinuxInfo.shm_size with the IPC of another");
+    if (info.ipc_mode === "SHARE_PARENT") draft.faults.push("LinuxInfo.shm_size with a shared IPC namespace");
     else if (info.shm_size > 0) linux.shmBytes = info.shm_size * BYTES_PER_MB;
   }
   const { unconfined, profile_name } = info.seccomp ?? {};
@@ -20,14 +20,17 @@ export function readLinuxInfo(info: LinuxInfo, draft: Draft): void {
   else if (profile_name !== undefined) linux.seccomp = profile_name;
 }
 
-/** Effective ones alone are the bounding ones too; others must be among these. `capability_info` is an older name. */
+/**
+ * The bounding set defaults to the effective set and must contain it. `capability_info` is the old name for the
+ * effective set.
+ */
 function readCapabilities(info: LinuxInfo, draft: Draft): void {
   const effective = namesOf(info.effective_capabilities ?? info.capability_info);
   const bounding = namesOf(info.bounding_capabilities) ?? effective;
   if (bounding === undefined) return;
   const beyond = effective?.filter((name) => !bounding.includes(name)) ?? [];
   if (beyond.length > 0) {
-    draft.faults.push(`effective capabilities beyond the bounding ones: ${beyond.join(", ")}`);
+    draft.faults.push(`effective capabilities outside the bounding set: ${beyond.join(", ")}`);
     return;
   }
   draft.linux.capabilities = { bounding, ...(effective === undefined ? {} : { effective }) };

@@ -1,4 +1,5 @@
-// What plain processes, which see the machine as it is, can do of all that: folders as links, limits, and what is so anyway.
+// Restricts the options to what a plain process supports: directories as symlinks, limits, and options that already
+// hold on the host.
 
 import { pushAll, replaceAll } from "../../kernel/lists.ts";
 import type { Draft } from "./draft.ts";
@@ -6,19 +7,19 @@ import type { LinuxWishes, Mount } from "./types.ts";
 
 const WHY = "(a task without image runs as a plain process)";
 
-/** Names of wishes that need a container. */
+/** The options that require an image, with their descriptions. */
 const NEEDS_IMAGE: Readonly<Partial<Record<keyof LinuxWishes, string>>> = {
   hostname: "a hostname",
   capabilities: "capabilities",
   seccomp: "a seccomp profile",
-  shmBytes: "a size of /dev/shm",
+  shmBytes: "a /dev/shm size",
   devices: "devices",
   cdiDevices: "devices",
 };
 
 export function forPlainProcess(draft: Draft): Draft {
   const { linux } = draft;
-  // A process without container is neither confined nor apart from the others.
+  // A plain process is already unconfined.
   if (linux.seccomp === "unconfined") delete linux.seccomp;
   const wished = Object.entries(NEEDS_IMAGE).filter(([key]) => linux[key as keyof LinuxWishes] !== undefined);
   pushAll(
@@ -34,12 +35,12 @@ export function forPlainProcess(draft: Draft): Draft {
   return draft;
 }
 
-/** It sees the machine's files where they are. */
+/** A writable host path that is mounted at the same path needs no mount. */
 function isThere(mount: Mount): boolean {
   return mount.kind === "host" && mount.source === mount.target && !mount.readOnly;
 }
 
-/** A link can neither lie outside of the sandbox nor keep anybody from writing. */
+/** A symlink must be inside the sandbox and cannot be read-only. */
 function faultOf({ kind, target, ...mount }: Mount): string | null {
   if (kind !== "host" && kind !== "sandbox") return `the ${kind} volume at "${target}"`;
   if (target.startsWith("/")) return `the absolute container_path "${target}"`;

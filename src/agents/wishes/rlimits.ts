@@ -1,4 +1,4 @@
-// Limits of a process (setrlimit(2)), by docker's names and by Mesos'.
+// Parses resource limits (setrlimit(2)) by Docker's and Mesos' names.
 import type { RLimitInfo } from "../../contract/types.ts";
 import type { Draft } from "./draft.ts";
 import type { ResourceLimit } from "./types.ts";
@@ -10,10 +10,10 @@ const TYPES: ReadonlySet<string> = new Set(
   ].map((name) => `RLIMIT_${name}`),
 );
 
-/** The largest number of 64 bits stands for no limit. What is above it was that number before it was rounded. */
+/** RLIM_INFINITY. A larger value is this number after floating-point rounding. */
 const UNLIMITED = 2n ** 64n - 1n;
 
-/** @param soft decimal; -1 for none */
+/** @param soft decimal; -1 for unlimited */
 export function limitNamed(name: string, soft: string, hard: string): ResourceLimit | undefined {
   const type = `RLIMIT_${name.toUpperCase()}`;
   const [low, high] = [readAmount(soft), readAmount(hard)];
@@ -28,14 +28,14 @@ function readAmount(text: string): bigint | undefined {
   return amount > UNLIMITED ? UNLIMITED : amount;
 }
 
-/** Either both numbers or none, which lifts the limit. */
+/** Soft and hard must both be set, or both be omitted for unlimited. */
 export function readLimits(info: RLimitInfo, draft: Draft): void {
   for (const { type = "UNKNOWN", soft, hard } of info.rlimits ?? []) {
     const name = type.replace(/^RLMT_/, "");
     const isHalf = (soft === undefined) !== (hard === undefined);
     const limit = isHalf ? undefined : limitNamed(name, `${soft ?? -1}`, `${hard ?? -1}`);
     if (limit === undefined)
-      draft.faults.push(`the limit ${type} of ContainerInfo.rlimit_info as it is given`);
+      draft.faults.push(`the limit ${type} of ContainerInfo.rlimit_info with these values`);
     else draft.linux.rlimits = [...(draft.linux.rlimits ?? []), limit];
   }
 }

@@ -1,7 +1,8 @@
-// Secrets of a task, by value. The master has resolved its references; any that remain, such as in an operator's call, are refused.
+// Reads a task's secret values. The master resolves references; any that remain, as in an operator's call, are
+// rejected.
 import type { CommandInfo, Image, Secret } from "../../contract/types.ts";
 
-/** @returns the value, or what cannot be done */
+/** @returns the value, or a description of the unsupported request */
 export function secretBytes(secret: Secret | undefined): Buffer | string {
   const data = secret?.value?.data;
   if (data !== undefined) return Buffer.from(data);
@@ -11,8 +12,8 @@ export function secretBytes(secret: Secret | undefined): Buffer | string {
 }
 
 /**
- * The logins of a Docker configuration that comes with an image, as text of one; undefined for none. Of what else may
- * stand there, such as programs to ask, nothing is a task's to say.
+ * Extracts the registry credentials from an image's Docker config, as JSON text; undefined if it has no config. Other
+ * settings, such as credential helpers, are ignored because a task must not control them.
  */
 export function loginsOf(image: Image | undefined, faults: string[]): string | undefined {
   const config = image?.docker?.config;
@@ -24,17 +25,17 @@ export function loginsOf(image: Image | undefined, faults: string[]): string | u
   return undefined;
 }
 
-/** What is wrong is not quoted: it may be a password. */
+/** The error does not quote the text, which may contain a password. */
 function parsed(text: string): { readonly auths?: unknown } | string {
   try {
     const document: unknown = JSON.parse(text);
-    return typeof document === "object" && document !== null ? document : "a secret that is no JSON object";
+    return typeof document === "object" && document !== null ? document : "a secret that is not a JSON object";
   } catch {
-    return "a secret that is no JSON";
+    return "a secret that is not valid JSON";
   }
 }
 
-/** The command's variables, those of secrets too; and what cannot be done. */
+/** Returns the command's environment variables, including secret ones, and the unsupported requests. */
 export function variablesOf(command: CommandInfo): {
   readonly variables: Record<string, string>;
   readonly faults: readonly string[];

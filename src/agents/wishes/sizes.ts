@@ -1,8 +1,8 @@
-// Sizes as docker takes them.
+// Parses sizes and booleans in Docker's formats.
 
 const UNITS: Readonly<Record<string, number>> = { "": 0, k: 1, m: 2, g: 3, t: 4, p: 5 };
 
-/** `512m`, `1.5g`, `64kb`, `1000`: bytes, in steps of 1,024; undefined for what is no size. */
+/** Parses `512m`, `1.5g`, `64kb` or `1000` to bytes, in powers of 1,024. Returns undefined if invalid. */
 export function readBytes(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)i?b?$/i.exec(text.trim());
   const power = UNITS[(match?.[2] ?? "").toLowerCase()];
@@ -11,7 +11,7 @@ export function readBytes(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** Written `true`, `1` or not at all, `false` or `0`; undefined for what is neither. */
+/** Accepts `true`, `t`, `1` or an empty string, and `false`, `f` or `0`. Returns undefined otherwise. */
 export function readSwitch(text: string): boolean | undefined {
   const word = text.trim().toLowerCase();
   if (["", "true", "1", "t"].includes(word)) return true;

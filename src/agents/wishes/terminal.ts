@@ -1,15 +1,15 @@
-// Terminals as the contract has them.
+// Reads a container's terminal settings from its ContainerInfo.
 import type { ContainerInfo, Parameter, TTYInfo } from "../../contract/types.ts";
 import type { TerminalSize } from "../runtime.ts";
 import { readSwitch } from "./sizes.ts";
 
-/** As terminals were before they had windows. */
+/** The traditional terminal size. */
 const USUAL: TerminalSize = { rows: 24, columns: 80 };
 
-/** Programs ask what kind of terminal they have; each knows this one. */
+/** Programs choose their escape sequences by TERM, and all of them support xterm. */
 export const TERMINAL_VARIABLES = { TERM: "xterm" } as const;
 
-/** Null if none is asked for. */
+/** Returns null if the container requests no terminal. */
 export function terminalOf(container: ContainerInfo | undefined): TerminalSize | null {
   if (container?.tty_info !== undefined) return sizeOf(container.tty_info);
   return hasTerminal(container?.docker?.parameters) ? USUAL : null;

@@ -1,31 +1,31 @@
-// What a container asks for beside program, image and limits, in a runtime's words. All of it is optional: what is not
-// there is as the runtime has it. These are kept on disk with the container.
+// Container options other than command, image and limits, in the runtime's terms. Omitted options use the runtime's
+// defaults. These types are checkpointed with the container.
 
 import type { ContainerId } from "../../kernel/ids.ts";
 
-/** Something that a container sees at a path of its own, beside its sandbox and persistent volumes. */
+/** A mount other than the sandbox and the persistent volumes. */
 export type Mount = HostMount | SandboxMount | TemporaryMount | SecretMount | ImageMount;
 
-/** Of this machine's files. */
+/** A bind mount of a host path. */
 export interface HostMount {
   readonly kind: "host";
   /** Absolute. */
   readonly source: string;
-  /** Below the sandbox, or absolute in the root of an image. Has no empty, `.` or `..` parts. */
+  /** Relative to the sandbox, or absolute in the image's root. Has no empty, `.` or `..` components. */
   readonly target: string;
   readonly readOnly: boolean;
-  /** A folder is made where there is nothing, as docker does it. */
+  /** Create the source as a directory if it is missing, as Docker does. */
   readonly isMade: boolean;
-  /** Whether later mounts are seen in the container, or on both sides. */
+  /** Mount propagation: from the host to the container (`slave`), or in both directions (`shared`). */
   readonly propagation?: "slave" | "shared";
 }
 
-/** A folder of a sandbox, made if it is not there. */
+/** A directory in a sandbox, created if missing. */
 export interface SandboxMount {
   readonly kind: "sandbox";
   /** Absolute host path of the sandbox. */
   readonly sandbox: string;
-  /** Below it. */
+  /** Relative to the sandbox. */
   readonly path: string;
   readonly target: string;
   readonly readOnly: boolean;
@@ -34,11 +34,11 @@ export interface SandboxMount {
 export interface TemporaryMount {
   readonly kind: "tmpfs";
   readonly target: string;
-  /** Of mount(8). */
+  /** Options as in mount(8). */
   readonly options: readonly string[];
 }
 
-/** The files of an image. */
+/** An image's file system. */
 export interface ImageMount {
   readonly kind: "image";
   readonly target: string;
@@ -51,70 +51,70 @@ export interface ImageMount {
 export interface SecretMount {
   readonly kind: "secret";
   readonly target: string;
-  /** Its bytes in base64. */
+  /** The secret's value in base64. */
   readonly data: string;
 }
 
-/** What an isolated container gets of Linux. */
+/** Linux options for an isolated container. */
 export interface LinuxWishes {
   readonly hostname?: string;
-  /** All capabilities and devices, and nothing that is hidden or filtered. */
+  /** All capabilities and devices, with no masked paths and no seccomp filter. */
   readonly privileged?: boolean;
   readonly capabilities?: Capabilities;
   /** "unconfined", or the name of a profile of the agent. */
   readonly seccomp?: string;
-  /** Programs may gain privileges by their file's mode. */
+  /** Allow privilege escalation through setuid programs. */
   readonly mayGainPrivileges?: boolean;
   readonly rlimits?: readonly ResourceLimit[];
-  /** It has the process ids, or the IPC, of the host. */
+  /** Share the host's PID namespace, or its IPC namespace. */
   readonly sharesPids?: boolean;
   readonly sharesIpc?: boolean;
-  /** Instead, those that containers of its pod have together. */
+  /** Share the pod's IPC namespace instead. */
   readonly podIpc?: PodIpcWish;
   /** Size of `/dev/shm`. */
   readonly shmBytes?: number;
   readonly devices?: readonly DeviceWish[];
-  /** Names of devices that files of the Container Device Interface describe: `vendor.com/class=name`. */
+  /** Container Device Interface names: `vendor.com/class=name`. */
   readonly cdiDevices?: readonly string[];
   readonly hasReadOnlyRoot?: boolean;
-  /** A small process 1 collects what others leave behind. */
+  /** Run an init process that reaps orphaned processes. */
   readonly hasInit?: boolean;
-  /** Further groups of its user: names of the image, or numbers. */
+  /** Supplementary groups: names from the image, or ids. */
   readonly groups?: readonly string[];
   readonly sysctls?: Readonly<Record<string, string>>;
-  /** Further lines of `/etc/hosts`: address and name. */
+  /** Additional `/etc/hosts` entries. */
   readonly hosts?: readonly (readonly [address: string, name: string])[];
-  /** Lines of `/etc/resolv.conf`, instead of the machine's. */
+  /** Lines that replace the host's `/etc/resolv.conf`. */
   readonly dns?: readonly string[];
 }
 
 export interface PodIpcWish {
   readonly pod: ContainerId;
-  /** Size of its `/dev/shm`. */
+  /** Size of the pod's `/dev/shm`. */
   readonly shmBytes?: number;
 }
 
 export interface Capabilities {
-  /** As `CAP_KILL`. */
+  /** Names such as `CAP_KILL`. */
   readonly bounding: readonly string[];
-  /** The program has them whoever it runs as. Where left out, root has the bounding ones and others have none. */
+  /** Granted to any user. If omitted, root has the bounding set and other users have none. */
   readonly effective?: readonly string[];
-  /** Those of them count that there are on the machine. */
+  /** All capabilities were requested: only those available on the machine apply. */
   readonly isAll?: boolean;
 }
 
 export interface ResourceLimit {
-  /** As `RLIMIT_NOFILE`. */
+  /** A name such as `RLIMIT_NOFILE`. */
   readonly type: string;
-  /** Decimal; the largest of 64 bits for none. */
+  /** Decimal; 2^64 - 1 means unlimited. */
   readonly soft: string;
   readonly hard: string;
 }
 
 export interface DeviceWish {
-  /** Absolute, on the host and in the container. */
+  /** Absolute paths on the host and in the container. */
   readonly source: string;
   readonly target: string;
-  /** Of `rwm`: read, write, make. */
+  /** A subset of `rwm`: read, write, mknod. */
   readonly access: string;
 }

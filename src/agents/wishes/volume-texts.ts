@@ -1,10 +1,10 @@
-// Mounts as docker's options `--volume` and `--tmpfs` write them.
+// Parses Docker's `--volume` and `--tmpfs` options.
 import { normalTarget } from "../volume-places.ts";
 import type { Draft } from "./draft.ts";
 import { readBytes } from "./sizes.ts";
 import type { HostMount } from "./types.ts";
 
-/** Words that change nothing here: labels of SELinux, caches of Docker Desktop. */
+/** Flags that have no effect here, such as SELinux labels and Docker Desktop's cache modes. */
 const IDLE_WORDS: ReadonlySet<string> = new Set(
   "rw z Z cached delegated consistent nocopy private rprivate".split(" "),
 );
@@ -16,14 +16,14 @@ const PROPAGATION: Readonly<Record<string, HostMount["propagation"]>> = {
   rslave: "slave",
 };
 
-/** `/host:/container`, with words after a second colon such as `ro`. */
+/** `/host:/container`, optionally followed by flags such as `:ro`. */
 export function readVolume(value: string, { mounts }: Draft): string | undefined {
   const [source = "", path = "", words = ""] = value.trim().split(":");
   const target = normalTarget(path);
   const given = words.split(",").filter((word) => word !== "");
   const strange = given.find((word) => word !== "ro" && !IDLE_WORDS.has(word) && !(word in PROPAGATION));
   if (!source.startsWith("/") || target === null || strange !== undefined || value.split(":").length > 3) {
-    return '"/path/on/the/agent:/path/in/the/container", perhaps with ":ro",';
+    return '"/path/on/the/agent:/path/in/the/container", optionally with ":ro",';
   }
   const propagation = given.map((word) => PROPAGATION[word]).find((each) => each !== undefined);
   mounts.push({
@@ -37,7 +37,7 @@ export function readVolume(value: string, { mounts }: Draft): string | undefined
   return undefined;
 }
 
-/** What docker mounts a tmpfs with. */
+/** Docker's default tmpfs options. */
 export const TEMPORARY_OPTIONS: readonly string[] = ["nosuid", "nodev", "noexec"];
 
 /** `/run`, `/run:size=64m,mode=755`. */

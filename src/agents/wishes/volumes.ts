@@ -1,4 +1,4 @@
-// ContainerInfo.volumes: folders of the host and of sandboxes, secrets and images.
+// Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
 import type { ContainerInfo, Volume } from "../../contract/types.ts";
 import { throughVolumes } from "../volume-parents.ts";
 import { normalTarget } from "../volume-places.ts";
@@ -6,12 +6,12 @@ import type { Draft } from "./draft.ts";
 import { loginsOf, secretBytes } from "./secrets.ts";
 import type { Mount, SandboxMount } from "./types.ts";
 
-/** Absolute host paths of the sandboxes that a volume may be in. */
+/** Absolute host paths of the sandboxes that a volume can refer to. */
 export interface Sandboxes {
   readonly own: string;
-  /** Of the container that it is in. */
+  /** The parent container's sandbox. */
   readonly parent?: string;
-  /** What lies at paths of the parent's. */
+  /** The mounts inside the parent's sandbox. */
   readonly parentMounts?: readonly Mount[];
 }
 
@@ -20,14 +20,14 @@ export function readVolumes(container: ContainerInfo, sandboxes: Sandboxes, draf
     const target = normalTarget(volume.container_path);
     const mount =
       target === null
-        ? "a container_path that is no path within the container"
+        ? "a container_path that is not a path within the container"
         : mountOf(volume, target, container, sandboxes);
     if (typeof mount !== "string") draft.mounts.push(mount);
     else draft.faults.push(`${mount} (ContainerInfo.volumes, container_path "${volume.container_path}")`);
   }
 }
 
-/** @returns the mount, or what of it cannot be done */
+/** @returns the mount, or a description of the unsupported request */
 function mountOf(
   volume: Volume,
   target: string,
@@ -81,7 +81,7 @@ function mountOfSource(
     case "SANDBOX_PATH": {
       const { type = "UNKNOWN", path = "" } = source.sandbox_path ?? {};
       const sandbox = type === "PARENT" ? sandboxes.parent : sandboxes.own;
-      if (sandbox === undefined) return "a path in the sandbox of a parent, which this container has not,";
+      if (sandbox === undefined) return "a path in the parent's sandbox for a container without a parent";
       const mount = inSandbox(sandbox, path, target, readOnly);
       if (type !== "PARENT" || typeof mount === "string") return mount;
       return throughVolumes(mount, sandboxes.parentMounts ?? []);
@@ -97,6 +97,6 @@ function mountOfSource(
 
 function inSandbox(sandbox: string, path: string, target: string, readOnly: boolean): SandboxMount | string {
   const below = normalTarget(path);
-  if (below === null || below.startsWith("/")) return `the path "${path}", which is none in the sandbox,`;
+  if (below === null || below.startsWith("/")) return `the path "${path}", which is not inside the sandbox,`;
   return { kind: "sandbox", sandbox, path: below, target, readOnly };
 }

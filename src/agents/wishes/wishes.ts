@@ -1,4 +1,5 @@
-// Everything that a task's or executor's messages wish of its container, read once; and what of it cannot be done here.
+// Parses all container options from a task's or executor's CommandInfo and ContainerInfo, and collects the unsupported
+// ones.
 import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { networkAsked } from "../networks/wishes.ts";
@@ -12,10 +13,10 @@ import { readLimits } from "./rlimits.ts";
 import { loginsOf, variablesOf } from "./secrets.ts";
 import { readVolumes, type Sandboxes } from "./volumes.ts";
 
-/** `faults` are in words that follow "This agent does not support: "; empty if all can be done. */
+/** The entries of `unsupported` are phrased to follow "This agent does not support: ". */
 export type Wishes = Omit<Draft, "addedCapabilities" | "droppedCapabilities">;
 
-/** @param hasImage otherwise it is a plain process */
+/** @param hasImage false for a plain process */
 export function wishesOf(
   command: CommandInfo,
   container: ContainerInfo | undefined,
@@ -35,7 +36,7 @@ export function wishesOf(
 
 function readContainer(container: ContainerInfo, sandboxes: Sandboxes, draft: Draft): void {
   const { docker, hostname = "", linux_info, rlimit_info } = container;
-  // With a network of its own the name belongs to that.
+  // If the container has its own network, the network sets the hostname.
   const isNamed = networkAsked(container, null).network !== undefined;
   if (HOSTNAME.test(hostname)) Object.assign(draft.linux, isNamed ? {} : { hostname });
   else if (hostname !== "") draft.faults.push(`the host name "${hostname}"`);

@@ -1,4 +1,4 @@
-// An agent that knows its callers: frameworks see and touch what is their own.
+// Authorization on the agent: a framework can view and modify only its own objects.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { FRAMEWORK, framework, Rig, runCommand, settings } from "./rig/rig.ts";
 
 const EXECUTOR = { frameworkId: "f", executorId: "e", containerId: "its-own" };
 
-/** Callers are known by tokens that are their names. */
+/** Serves the agent with an authenticator that accepts a principal's name as its token. */
 async function served(rig: Rig, acls: object = {}) {
   const rules = readAcls(acls);
   if (!rules.ok) throw new Error(rules.error);
@@ -54,7 +54,7 @@ function as(name: string): Readonly<Record<string, string>> {
   return { Authorization: headerOf({ kind: "bearer", token: name }) };
 }
 
-test("lists, sandboxes and containers are there for their own framework only", async () => {
+test("restricts listings, sandboxes and containers to their own framework", async () => {
   const rig = new Rig();
   const { agent, port, workDirectory } = await served(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, principal: "own" } });
@@ -86,7 +86,7 @@ test("lists, sandboxes and containers are there for their own framework only", a
   expect([...agent.facts.containers.values()].map(({ ending }) => ending?.by)).toEqual(["own"]);
 });
 
-test("what a call's type does not name does not count, neither for who may make it nor for what it does", async () => {
+test("ignores fields that do not belong to the call's type, for both authorization and execution", async () => {
   const rig = new Rig();
   const { agent, port } = await served(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, principal: "own" } });
@@ -103,7 +103,7 @@ test("what a call's type does not name does not count, neither for who may make 
   expect([...agent.facts.containers.values()].map(({ ending }) => ending)).toEqual([null]);
 });
 
-test("whoever launches a container needs the user under which it is to run", async () => {
+test("requires permission for the user that a launched container runs as", async () => {
   const rig = new Rig();
   const { agent, port } = await served(rig, {
     launch_nested_containers_as_user: [{ principals: "NONE", users: ["root"] }],
@@ -122,7 +122,7 @@ test("whoever launches a container needs the user under which it is to run", asy
   }
 });
 
-test("an executor's token makes no other user of it", async () => {
+test("does not let an executor's token launch containers as another user", async () => {
   const rig = new Rig();
   const { agent, port } = await served(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, user: "web" } });
@@ -136,7 +136,7 @@ test("an executor's token makes no other user of it", async () => {
   expect([await launch("a", "root"), await launch("b", "web"), await launch("c")]).toEqual([403, 200, 200]);
 });
 
-test("what is reserved for a role is in the state of an agent for those only who may see the role", async () => {
+test("shows a role's reservations only to principals that may view the role", async () => {
   const disk = { name: "disk", type: "SCALAR", scalar: { value: 1 } } as const;
   const resources = ["eng", "bank"].map((role) => ({
     ...disk,

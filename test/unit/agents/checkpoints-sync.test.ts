@@ -1,12 +1,12 @@
-// A sync that failed is not made good by a later one (fsyncgate): what was read back from the cache must be written anew
-// before anything follows it.
+// A later sync does not repair a failed one (fsyncgate): data read back from the page cache must be rewritten before
+// anything is appended.
 import { expect, test } from "vitest";
 import { openCheckpoints, packRecord } from "../../../src/agents/checkpoints.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { SimDisk } from "../../../src/simulation/virtual/sim-disk.ts";
 import { VirtualClock } from "../log/virtual-clock.ts";
 
-test.each([1, 2, 3, 4, 5])("a batch whose sync failed does not become a hole (%i)", async (seed) => {
+test.each([1, 2, 3, 4, 5])("does not leave a hole for a batch whose sync failed (%i)", async (seed) => {
   const clock = new VirtualClock();
   const disk = new SimDisk({ random: seededRandom(seed), clock });
   const before = await clock.until(openCheckpoints(disk.mount()));

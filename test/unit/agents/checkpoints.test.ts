@@ -1,4 +1,4 @@
-// Batches of records survive any crash whole or not at all.
+// The checkpoint journal: batches are atomic across crashes.
 
 import { unpack } from "msgpackr";
 import { describe, expect, test } from "vitest";
@@ -20,7 +20,7 @@ function change(key: string, value: unknown): Change {
   return [key, value === null ? null : packRecord(value)];
 }
 
-/** The journal without the room that it has taken in advance. */
+/** Returns the journal's bytes without the preallocated space. */
 function writtenIn(disk: MemoryDisk): Uint8Array {
   const bytes = disk.bytesOf("checkpoints/checkpoints-1") ?? expect.fail();
   return bytes.slice(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
@@ -31,7 +31,7 @@ async function contents(disk: MemoryDisk): Promise<Record<string, unknown>> {
   return Object.fromEntries([...checkpoints.recovered].sort());
 }
 
-test("the newest record of each key is read back; one of null is gone", async () => {
+test("recovers the latest record of each key and omits deleted keys", async () => {
   const disk = new MemoryDisk();
   const checkpoints = await openCheckpoints(disk.mount(alive));
   await checkpoints.commit([change("a", { n: 1n }), change("b", Uint8Array.of(1, 2))]);
@@ -39,7 +39,7 @@ test("the newest record of each key is read back; one of null is gone", async ()
   expect(await contents(disk)).toEqual({ a: { n: 2n, t: "x" } });
 });
 
-test("a torn end is cut off, wherever it is torn", async () => {
+test("discards a torn final batch at any offset", async () => {
   const disk = new MemoryDisk();
   const checkpoints = await openCheckpoints(disk.mount(alive));
   await checkpoints.commit([change("a", 1)]);
@@ -54,7 +54,7 @@ test("a torn end is cut off, wherever it is torn", async () => {
   }
 });
 
-test("damage before the end is refused", async () => {
+test("rejects corruption before the last batch", async () => {
   const disk = new MemoryDisk();
   const checkpoints = await openCheckpoints(disk.mount(alive));
   await checkpoints.commit([change("a", "first")]);
@@ -70,7 +70,7 @@ test("damage before the end is refused", async () => {
   expect(await contents(disk)).toEqual({ a: "first", b: "second" });
 });
 
-test("the journal does not grow with what is no longer there", async () => {
+test("compacts obsolete records away", async () => {
   const disk = new MemoryDisk();
   const checkpoints = await openCheckpoints(disk.mount(alive));
   const large = new Uint8Array(CHECKPOINT_COMPACT_BYTES_MIN / 4);
@@ -83,7 +83,7 @@ test("the journal does not grow with what is no longer there", async () => {
   expect(await contents(disk)).toEqual({ kept: "x", a: { i: "done" } });
 });
 
-test("a full disk takes what becomes of tasks, and then the journal waits for room", async () => {
+test("uses preallocated space on a full disk, then waits for free space", async () => {
   const disk = new MemoryDisk();
   const waits: (() => void)[] = [];
   const roomAgain = () => new Promise<void>((resolve) => void waits.push(resolve));
@@ -114,7 +114,7 @@ describe("a crash at any operation", () => {
     maxLength: 4,
   });
 
-  test("leaves the batches that were committed, and perhaps the one that was not yet", async () => {
+  test("preserves the committed batches, and possibly the one in progress", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(batch, { maxLength: 6 }),
@@ -169,10 +169,10 @@ describe("a crash at any operation", () => {
   }
 });
 
-test("crc32 has the published check value", () => {
+test("crc32 produces the published check value", () => {
   for (const sum of [crc32, byTable]) expect(sum(Buffer.from("123456789"))).toBe(0xcbf43926);
 });
 
-test("records are packed so that they can be read without this code", () => {
+test("packs records as plain msgpack", () => {
   expect(unpack(packRecord({ a: [1, "x"] }))).toEqual({ a: [1, "x"] });
 });

@@ -1,4 +1,4 @@
-// What a framework is told of a command task, from launch to end.
+// The status updates of a command task, from launch to terminal state.
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import type { TaskInfo } from "../../../src/contract/types.ts";
@@ -19,7 +19,7 @@ describe("a command task's updates", () => {
     ["exit:0", "TASK_FINISHED", "Command exited with status 0"],
     ["exit:3", "TASK_FAILED", "Command exited with status 3"],
     ["exit:3:500", "TASK_FAILED", "Command exited with status 3"],
-  ])("%s is STARTING, RUNNING, then %s", async (script, state, message) => {
+  ])("%s reports STARTING, RUNNING, then %s", async (script, state, message) => {
     const rig = await started();
     await rig.run(runCommand("t", script));
     await rig.clock.advance(1_000);
@@ -49,7 +49,7 @@ describe("a command task's updates", () => {
     expect(status?.timestamp).toBeCloseTo(1_700_000_000, -2);
   });
 
-  test("a task over its memory limit fails with the reason", async () => {
+  test("report the reason when the task exceeds its memory limit", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "oom"));
     expect(last(rig, "t")).toMatchObject({
@@ -61,7 +61,7 @@ describe("a command task's updates", () => {
   });
 
   test.each(["image-not-found", "unknown-user", "command-not-found", "launch-failed"])(
-    "a launch that fails with %s is told in the runtime's words",
+    "include the runtime's message when the launch fails with %s",
     async (code) => {
       const rig = await started();
       await rig.run(runCommand("t", `fail:${code}`));
@@ -74,14 +74,14 @@ describe("a command task's updates", () => {
     },
   );
 
-  test("a task is launched once, however often the master says run", async () => {
+  test("reflect a single launch, however often the master sends the task", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run"));
     await rig.run(runCommand("t", "run"));
     expect(rig.machine.launched).toHaveLength(1);
   });
 
-  test("a task that runs too long fails with the reason", async () => {
+  test("report the reason when the task exceeds its completion time", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run", { max_completion_time: seconds(5) }));
     await rig.clock.advance(6_000);
@@ -92,20 +92,20 @@ describe("a command task's updates", () => {
   });
 });
 
-describe("what the runtime is told", () => {
+describe("the container spec", () => {
   async function launchedSpec(more: Partial<TaskInfo>, runtime: "process" | "containerd" = "process") {
     const rig = await started({ runtime });
     await rig.run(runCommand("t", "run", more));
     return rig.machine.launched[0];
   }
 
-  test("shell and argv forms", async () => {
+  test("supports the shell and argv forms", async () => {
     expect((await launchedSpec({}))?.argv).toEqual(["/bin/sh", "-c", "run"]);
     const command = { shell: false, value: "/bin/echo", arguments: ["echo", "a", "run"] };
     expect((await launchedSpec({ command }))?.argv).toEqual(["/bin/echo", "a", "run"]);
   });
 
-  test("a script too long for one argument is the same to the shell", async () => {
+  test("splits a script that is too long for one argument without changing its behavior", async () => {
     const text = "ä€𝄞'$x`\\\n".repeat(30_000);
     const value = `printf '%s|%s|%s' "$0" "$#" '${text.replaceAll("'", "'\\''")}'`;
     const [program = "", ...words] = (await launchedSpec({ command: { value } }))?.argv ?? [];
@@ -125,7 +125,7 @@ describe("what the runtime is told", () => {
     [{ value: "run", environment: { variables: [{ name: "", value: "x" }] } }, '"" cannot be the name'],
     [{ value: "a\0b" }, "NUL byte"],
   ])(
-    "what no program can be started with is TASK_ERROR, and nothing is launched: %#",
+    "is not launched for a command that cannot be executed, which is TASK_ERROR: %#",
     async (command, said) => {
       const rig = await started();
       await rig.run(runCommand("t", "run", { command }));
@@ -138,7 +138,7 @@ describe("what the runtime is told", () => {
     },
   );
 
-  test("environment: Mesos' variables and the command's own", async () => {
+  test("has Mesos' environment variables and the command's", async () => {
     const environment = { variables: [{ name: "FOO", value: "bar" }] };
     const spec = await launchedSpec({ command: { value: "run", environment } });
     expect(spec?.environment).toMatchObject({
@@ -156,12 +156,12 @@ describe("what the runtime is told", () => {
     );
   });
 
-  test("the command's user goes before the framework's", async () => {
+  test("prefers the command's user to the framework's", async () => {
     expect((await launchedSpec({}))?.user).toBe("root");
     expect((await launchedSpec({ command: { value: "run", user: "nobody" } }))?.user).toBe("nobody");
   });
 
-  test("limits are the task's resources, softly where it has other limits", async () => {
+  test("derives limits from the resources, as soft limits if the task sets hard ones", async () => {
     const requested = { cpuMillis: 500, cpuHard: false, memoryBytes: 64 * 1024 * 1024 };
     expect((await launchedSpec({}))?.limits).toEqual(requested);
     const limits = { cpus: { value: 2 }, mem: { value: Number.POSITIVE_INFINITY } };
@@ -174,7 +174,7 @@ describe("what the runtime is told", () => {
     });
   });
 
-  test("an image, in either of its forms; the sandbox is then where it is mounted", async () => {
+  test("takes the image from either form and points MESOS_SANDBOX at the mount", async () => {
     const mesos = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "a:1" } } } } as const;
     const spec = await launchedSpec({ container: mesos }, "containerd");
     expect(spec?.image).toBe("a:1");
@@ -190,7 +190,7 @@ describe("what the runtime is told", () => {
   });
 });
 
-describe("what the agent cannot do is refused by name", () => {
+describe("rejects an unsupported feature by name", () => {
   const image = { type: "DOCKER", docker: { image: "b:2" } } as const;
   const port = { host_port: 31_000, container_port: 80 };
   const asks: readonly (readonly [string, Partial<TaskInfo>])[] = [
@@ -216,7 +216,7 @@ describe("what the agent cannot do is refused by name", () => {
   });
 });
 
-test("who asks for none of something, or for the host's network, is not refused", async () => {
+test("accepts empty feature requests and the host network", async () => {
   const container = {
     type: "MESOS",
     hostname: "",
@@ -231,7 +231,7 @@ test("who asks for none of something, or for the host's network, is not refused"
 });
 
 describe("killing", () => {
-  test("SIGTERM, and SIGKILL only after the grace", async () => {
+  test("sends SIGTERM, and SIGKILL only after the grace period", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn"));
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
@@ -248,7 +248,7 @@ describe("killing", () => {
   test.each([
     ["the task's policy", { kill_policy: { grace_period: seconds(7) } }, undefined, 7_000],
     ["the call's policy goes before it", { kill_policy: { grace_period: seconds(7) } }, seconds(1), 1_000],
-  ])("grace: %s", async (_name, more, call, graceMs) => {
+  ])("grace period: %s", async (_name, more, call, graceMs) => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", more));
     const killPolicy = call === undefined ? {} : { killPolicy: { grace_period: call } };
@@ -258,7 +258,7 @@ describe("killing", () => {
     expect((kill?.atMs ?? 0) - (term?.atMs ?? 0)).toBe(graceMs);
   });
 
-  test("a second kill can shorten the grace and not lengthen it", async () => {
+  test("lets a second kill shorten the grace period but not extend it", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
     const kill = { kind: "kill", frameworkId: FRAMEWORK, taskId: "t" } as const;
@@ -276,7 +276,7 @@ describe("killing", () => {
     ["back", -3_600_000],
     ["ahead", 3_600_000],
   ])(
-    "the grace stays as long when the clock is set %s and the agent started again",
+    "keeps the grace period when the clock is set %s and the agent restarts",
     async (_way, aheadMs) => {
       const rig = await started();
       await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
@@ -290,7 +290,7 @@ describe("killing", () => {
     },
   );
 
-  test("TASK_KILLING comes only for frameworks that know it", async () => {
+  test("sends TASK_KILLING only to frameworks with the capability", async () => {
     const rig = await started();
     const aware = { ...framework, capabilities: [{ type: "TASK_KILLING_STATE" }] } as const;
     await rig.run({ ...runCommand("aware", "run"), framework: aware });
@@ -304,7 +304,7 @@ describe("killing", () => {
     expect(plain.master.states("plain").slice(2)).toEqual(["TASK_KILLED"]);
   });
 
-  test("a kill during the launch: the task is never reported to run", async () => {
+  test("never reports TASK_RUNNING for a task that is killed during launch", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "slow:1000"));
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
@@ -314,7 +314,7 @@ describe("killing", () => {
     expect(rig.machine.running()).toEqual([]);
   });
 
-  test("a framework that is gone: its tasks are killed and nobody is told", async () => {
+  test("kills a removed framework's tasks without sending updates", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run"));
     const before = rig.master.statuses("t").length;

@@ -1,4 +1,4 @@
-// Containers that callers of the agent's API launch themselves.
+// Containers launched through the agent API.
 import { expect, test } from "vitest";
 import type { ContainerOrder } from "../../../src/agents/container-orders.ts";
 import { NESTED_DEPTH_MAX } from "../../../src/agents/limits.ts";
@@ -22,7 +22,7 @@ async function rigWithTask() {
   return { rig, agent, outer, order, ask };
 }
 
-test("one is launched in a task's container, waited for and removed", async () => {
+test("launches, waits for and removes a container nested in a task's container", async () => {
   const { rig, order, ask, outer } = await rigWithTask();
   expect(await ask({ do: "launch", order: order("c", "exit:3:1000") })).toMatchObject({ status: 200 });
   expect(rig.machine.running()).toHaveLength(2);
@@ -35,7 +35,7 @@ test("one is launched in a task's container, waited for and removed", async () =
   expect(await ask({ do: "wait", path })).toMatchObject({ status: 404 });
 });
 
-test("what runs in a container ends with it", async () => {
+test("terminates nested containers with their parent", async () => {
   const { rig, agent, order, ask } = await rigWithTask();
   await ask({ do: "launch", order: order("c", "stubborn") });
   await ask({ do: "launch", order: order("d", "stubborn", "debug") });
@@ -50,7 +50,7 @@ test("what runs in a container ends with it", async () => {
   expect(agent.status().containers).toBe(0);
 });
 
-test("a process inside has the environment of the container, and what it adds", async () => {
+test("gives a nested process the parent's environment plus its own", async () => {
   const { rig, order, ask } = await rigWithTask();
   const environment = { variables: [{ name: "OWN", value: "1" }] };
   const inside = { ...order("d", "run", "debug"), command: { value: "run", environment } };
@@ -60,7 +60,7 @@ test("a process inside has the environment of the container, and what it adds", 
   expect(second?.agentVariables).not.toContain("OWN");
 });
 
-test("standalone containers need no offer, and live on over a restart of the agent; sessions do not", async () => {
+test("runs standalone containers without an offer and keeps them across an agent restart, unlike sessions", async () => {
   const { rig, order, ask } = await rigWithTask();
   await ask({ do: "launch", order: order("s", "run", "standalone") });
   await ask({ do: "launch", order: order("d", "run", "debug") });
@@ -74,7 +74,7 @@ test("standalone containers need no offer, and live on over a restart of the age
   expect(await waited).toMatchObject({ exit: { waitStatus: 9 } });
 });
 
-test("a container that is not there, or does not run, takes no other", async () => {
+test("rejects a launch whose parent is missing or not running", async () => {
   const { order, ask } = await rigWithTask();
   const lost = { ...order("c", "run"), path: ["nobody", "c"] };
   expect(await ask({ do: "launch", order: lost })).toMatchObject({ status: 400 });
@@ -82,7 +82,7 @@ test("a container that is not there, or does not run, takes no other", async () 
   expect(await ask({ do: "signal", path: ["nobody"], signal: "SIGTERM" })).toMatchObject({ status: 404 });
 });
 
-test("what one asks for and cannot have is named", async () => {
+test("names the unsupported features that a container requests", async () => {
   const { ask, order } = await rigWithTask();
   const volume = { container_path: "data", mode: "RW", source: { type: "DOCKER_VOLUME" } } as const;
   const asking = { ...order("c", "run"), container: { type: "MESOS", volumes: [volume] } as const };
@@ -92,7 +92,7 @@ test("what one asks for and cannot have is named", async () => {
   });
 });
 
-test("one that is removed by force ends, and is forgotten", async () => {
+test("kills and forgets a container that is removed by force", async () => {
   const { rig, order, ask, outer } = await rigWithTask();
   await ask({ do: "launch", order: order("d", "run", "debug") });
   expect(await ask({ do: "remove", path: [outer, "d"], forced: true }, 500)).toMatchObject({ status: 200 });

@@ -1,10 +1,10 @@
-// Deadlines come out in the order of their times, whatever was set, moved and cleared before.
+// Deadlines expire in time order after any sequence of sets, moves and clears.
 
 import { expect, test } from "vitest";
 import { Deadlines } from "../../../src/agents/deadlines.ts";
 import { fc } from "../../support/seeded.ts";
 
-test("they agree with a plain map", () => {
+test("behaves like a plain map", () => {
   const step = fc.record({
     name: fc.constantFrom("a", "b", "c", "d", "e"),
     atMs: fc.option(fc.nat(100)),

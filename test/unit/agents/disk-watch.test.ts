@@ -1,4 +1,4 @@
-// A container that takes more of the disk than it was given ends, where the agent is told to see to that.
+// With disk enforcement enabled, a container that exceeds its disk allocation is killed.
 import { expect, test } from "vitest";
 import { Rig, runCommand } from "./rig/rig.ts";
 
@@ -14,7 +14,7 @@ async function started(diskWatchMs?: number): Promise<Rig> {
   return rig;
 }
 
-test("a task over its disk fails with the reason, others go on", async () => {
+test("fails a task that exceeds its disk allocation and leaves the others running", async () => {
   const rig = await started(15_000);
   await rig.clock.advance(14_000);
   expect(rig.master.states("over")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
@@ -27,7 +27,7 @@ test("a task over its disk fails with the reason, others go on", async () => {
   for (const id of ["within", "without"]) expect(rig.master.states(id).at(-1)).toBe("TASK_RUNNING");
 });
 
-test("without the setting nobody looks", async () => {
+test("does not enforce disk limits unless configured", async () => {
   const rig = await started();
   await rig.clock.advance(60_000);
   expect(rig.master.states("over").at(-1)).toBe("TASK_RUNNING");

@@ -1,4 +1,4 @@
-// An agent that is told to drain: it ends what runs, says why, and takes nothing until that is over.
+// A draining agent kills its tasks, reports the reason, and drops new tasks until the drain is canceled.
 import { describe, expect, test } from "vitest";
 import type { ExecutorStream } from "../../../src/agents/agent-types.ts";
 import type { ExecutorEvent } from "../../../src/contract/types.ts";
@@ -28,8 +28,8 @@ function graceMs({ machine }: Rig): number {
   return (kill?.atMs ?? 0) - (term?.atMs ?? 0);
 }
 
-describe("an agent that drains", () => {
-  test("kills its tasks and says why, in KILLING and KILLED", async () => {
+describe("a draining agent", () => {
+  test("kills its tasks and reports the reason in KILLING and KILLED", async () => {
     const rig = await started();
     const knows = {
       ...framework,
@@ -43,7 +43,7 @@ describe("an agent that drains", () => {
     expect(ending.map(({ reason }) => reason)).toEqual(["REASON_AGENT_DRAINING", "REASON_AGENT_DRAINING"]);
   });
 
-  test("leaves the reason of a task that ends by itself as it is", async () => {
+  test("does not change the reason of a task that exits by itself", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "oom"));
     await drain(rig, { markGone: false });
@@ -56,7 +56,7 @@ describe("an agent that drains", () => {
     ["the task's own, if nothing is said", 7, null, 7_000],
     ["the default, if the task has none and it is shorter", null, 5, 3_000],
     ["the longest that is allowed, if the default is longer", null, 1, 1_000],
-  ])("gives tasks as grace %s", async (_name, own, most, expected) => {
+  ])("uses as the grace period %s", async (_name, own, most, expected) => {
     const rig = await started();
     const policy = own === null ? {} : { kill_policy: { grace_period: seconds(own) } };
     await rig.run(runCommand("t", "stubborn", policy));
@@ -65,7 +65,7 @@ describe("an agent that drains", () => {
     expect(graceMs(rig)).toBe(expected);
   });
 
-  test("shortens the grace when it is told again", async () => {
+  test("shortens the grace period on a second drain request", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
     await drain(rig, { markGone: false });
@@ -74,7 +74,7 @@ describe("an agent that drains", () => {
     expect(last(rig, "t")?.state).toBe("TASK_KILLED");
   });
 
-  test("takes no task: it is dropped with the reason", async () => {
+  test("drops new tasks with the draining reason", async () => {
     const rig = await started();
     await drain(rig, { markGone: false });
     await rig.run(runCommand("t", "run"));
@@ -85,7 +85,7 @@ describe("an agent that drains", () => {
     expect(last(rig, "t2")?.state).toBe("TASK_RUNNING");
   });
 
-  test("tells executors to kill their tasks, with the grace where a task's own is longer or unknown", async () => {
+  test("sends executors a KILL, with the maximum grace period if the task's is longer or unknown", async () => {
     const rig = new Rig();
     const agent = await rig.startAgent();
     const executor = executorInfo("e");
@@ -105,10 +105,10 @@ describe("an agent that drains", () => {
   });
 });
 
-describe("a task that asks for time when its agent is drained", () => {
+describe("a task with a handover label on a draining agent", () => {
   const patient = { labels: { labels: [{ key: "TEPUI_HANDOVER_SECONDS", value: "60" }] } };
 
-  test("says that it has to go, and goes on until its framework ends it", async () => {
+  test("announces the drain and keeps running until its framework kills it", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run", patient));
     await drain(rig, { markGone: false });
@@ -126,7 +126,7 @@ describe("a task that asks for time when its agent is drained", () => {
     ["no longer than it asked for", undefined, 60_000],
     ["no longer than the drain allows, its grace included", 10, 7_000],
     ["not at all where its grace takes all there is", 3, 0],
-  ])("goes on for %s", async (_name, most, expected) => {
+  ])("keeps running for %s", async (_name, most, expected) => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", patient));
     const order = { markGone: false, ...(most === undefined ? {} : { maxGracePeriod: seconds(most) }) };
@@ -143,8 +143,8 @@ describe("a task that asks for time when its agent is drained", () => {
   });
 });
 
-describe("an agent that is to be gone afterwards", () => {
-  test("says of its tasks that they are gone, once they are, to frameworks that know the word", async () => {
+describe("an agent that drains with markGone", () => {
+  test("reports killed tasks as gone to partition-aware frameworks", async () => {
     const rig = await started();
     const knows = {
       ...framework,
@@ -157,7 +157,7 @@ describe("an agent that is to be gone afterwards", () => {
     expect(gone).toMatchObject({ state: "TASK_GONE_BY_OPERATOR", reason: "REASON_AGENT_DRAINING" });
   });
 
-  test("says KILLED to the others", async () => {
+  test("reports TASK_KILLED to other frameworks", async () => {
     const rig = await started();
     await rig.run({ ...runCommand("t", "run"), framework: { ...framework, capabilities: [] } });
     await drain(rig, { markGone: true });
@@ -165,8 +165,8 @@ describe("an agent that is to be gone afterwards", () => {
   });
 });
 
-describe("the order to drain", () => {
-  test("outlives the agent's process: what ends before a master is found has the reason", async () => {
+describe("the drain request", () => {
+  test("survives an agent restart, so tasks that exit before reregistration have the reason", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
     await drain(rig, { markGone: false });
@@ -186,7 +186,7 @@ describe("the order to drain", () => {
     expect(last(rig, "t")).toMatchObject({ state: "TASK_KILLED", reason: "REASON_AGENT_DRAINING" });
   });
 
-  test("comes with the registration, for an agent that was away, and ends with one that does not say it", async () => {
+  test("is set by a registration that includes it and canceled by one that does not", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run"));
     const registered = { kind: "registered", agentId: rig.master.agentId, silenceMsMax: 1_000_000 } as const;
@@ -201,7 +201,7 @@ describe("the order to drain", () => {
     expect(last(rig, "t2")?.state).toBe("TASK_RUNNING");
   });
 
-  test("must be one: another form breaks the connection, and nothing is killed", async () => {
+  test("closes the connection and kills nothing if it is malformed", async () => {
     const rig = await started();
     await rig.run(runCommand("t", "run"));
     const dials = rig.master.dials.length;

@@ -1,4 +1,4 @@
-// What touches the machine: sandboxes as folders, and what the machine is found to have.
+// Sandboxes on the real file system, and detection of the machine's resources.
 import { lstat, mkdir, mkdtemp, readdir, readlink, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ async function workFolder(): Promise<string> {
   return folder;
 }
 
-test("a sandbox is made with its parents, and `latest` points to the newest", async () => {
+test("creates a sandbox with its parents and points `latest` at the newest", async () => {
   const work = await workFolder();
   const sandboxes = folderSandboxes(work);
   const runs = join(work, "slaves/S0/frameworks/F/executors/E/runs");
@@ -32,7 +32,7 @@ test("a sandbox is made with its parents, and `latest` points to the newest", as
   expect((await readdir(runs)).sort()).toEqual(["latest", "run-1", "run-2"]);
 });
 
-test("containers that share a sandbox may all begin at once", async () => {
+test("creates a shared sandbox for several containers concurrently", async () => {
   const work = await workFolder();
   const sandboxes = folderSandboxes(work);
   for (let round = 0; round < 20; round++) {
@@ -43,7 +43,7 @@ test("containers that share a sandbox may all begin at once", async () => {
   expect((await readdir(join(work, "runs"))).filter((name) => name.startsWith("."))).toEqual([]);
 });
 
-test.runIf(process.getuid?.() === 0)("a sandbox belongs to its task's user", async () => {
+test.runIf(process.getuid?.() === 0)("makes the task's user the owner of the sandbox", async () => {
   const sandboxes = folderSandboxes(await workFolder());
   const path = await sandboxes.create("a/runs/1", "nobody");
   expect((await stat(path)).uid).toBe(65534);
@@ -51,16 +51,16 @@ test.runIf(process.getuid?.() === 0)("a sandbox belongs to its task's user", asy
   expect((await stat(unknown)).uid).toBe(0);
 });
 
-test("a removed sandbox is gone; removing it again is no error; nothing outside is reached", async () => {
+test("removes a sandbox idempotently and rejects paths outside the work directory", async () => {
   const work = await workFolder();
   const sandboxes = folderSandboxes(work);
   const path = await sandboxes.create("a/runs/1", null);
   for (let i = 0; i < 2; i++) await sandboxes.remove("a/runs/1");
   await expect(lstat(path)).rejects.toThrow("ENOENT");
-  expect(() => sandboxes.absolute("../outside")).toThrow("a sandbox lies in the work folder");
+  expect(() => sandboxes.absolute("../outside")).toThrow("a sandbox must be inside the work directory");
 });
 
-test("memory is offered but for the system's share; ports are Mesos' range", async () => {
+test("offers memory minus the system's reserve, and Mesos' default port range", async () => {
   const machine = await detectMachine(await workFolder());
   const totalMb = Math.floor(totalmem() / 1024 / 1024);
   expect(machine.memMb).toBe(totalMb > 2048 ? totalMb - 1024 : Math.floor(totalMb / 2));

@@ -1,4 +1,4 @@
-// The executor API over real sockets, against what was recorded from Mesos.
+// The executor API over real sockets, compared with exchanges recorded from Mesos.
 import { readdirSync, readFileSync } from "node:fs";
 import { Agent as Connections, type IncomingMessage, request } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
@@ -50,7 +50,7 @@ function names(prefix: string): readonly string[] {
 }
 
 const open: AgentHttp[] = [];
-/** Asks the server to keep connections open, as executors do. */
+/** Uses keep-alive connections, as executors do. */
 const connections = new Connections({ keepAlive: true });
 afterEach(async () => {
   for (const http of open.splice(0)) await http.close();
@@ -91,7 +91,7 @@ function call(body: unknown): RecordedRequest {
   return { method: "POST", path: "/api/v1/executor", headers, body };
 }
 
-describe("a bad call gets what Mesos answered", () => {
+describe("responds to an invalid call as Mesos does", () => {
   test.each(names("error-"))("%s", async (name) => {
     const { port } = await served(new Rig());
     const exchange = recorded(name);
@@ -104,7 +104,7 @@ describe("a bad call gets what Mesos answered", () => {
   });
 });
 
-test("a page of another site is refused on every path, whatever a browser lets it send", async () => {
+test("rejects cross-origin browser requests on every path", async () => {
   const { port } = await served(new Rig());
   const foreign = { Origin: "http://evil.example", "Content-Type": "text/plain" };
   for (const path of ["/api/v1/executor", "/slave(1)/api/v1", "/files/read?path=x", "/health"]) {
@@ -116,7 +116,7 @@ test("a page of another site is refused on every path, whatever a browser lets i
   }
 });
 
-test("an offer of HTTP/2 is not heard, and no end of the connection is announced", async () => {
+test("ignores an HTTP/2 upgrade and does not announce that the connection will close", async () => {
   const { port } = await served(new Rig());
   const headers = {
     Connection: "Upgrade, HTTP2-Settings",
@@ -152,7 +152,7 @@ class Events {
   }
 }
 
-describe("a whole exchange goes as it went with Mesos", () => {
+describe("replays a whole exchange as recorded from Mesos", () => {
   function decoded(step: Step): ExecutorEvent | null {
     if (step.event !== undefined)
       return unwrap(decodeJson(messageTypes.ExecutorEvent, JSON.stringify(step.event)));
@@ -164,7 +164,7 @@ describe("a whole exchange goes as it went with Mesos", () => {
     return result.ok ? result.value : expect.fail(result.error);
   }
 
-  /** What the master says so that the agent tells the executor this. */
+  /** Sends the master frame that makes the agent emit this event to the executor. */
   function provoke(rig: Rig, event: ExecutorEvent, subscribed: ExecutorEvent): void {
     const info = subscribed.subscribed ?? expect.fail("the exchange begins with SUBSCRIBED");
     const frameworkId = info.framework_info.id?.value ?? "";
@@ -182,7 +182,7 @@ describe("a whole exchange goes as it went with Mesos", () => {
     if (event.type === "SHUTDOWN") rig.master.send({ kind: "shutdown-executor", frameworkId, executorId });
   }
 
-  /** Ids of this run are not those of the recording. */
+  /** Strips the container id, which differs from the recording's. */
   function withoutContainer(event: ExecutorEvent): ExecutorEvent {
     if (event.subscribed === undefined) return event;
     const { container_id, ...rest } = event.subscribed;
@@ -197,7 +197,7 @@ describe("a whole exchange goes as it went with Mesos", () => {
     return rig;
   }
 
-  // The exchange of a task group (LAUNCH_GROUP) is left out: this agent takes none.
+  // The task group exchange (LAUNCH_GROUP) is not replayed here.
   test.each(names("exchange-").filter((name) => !name.includes("-grp")))("%s", async (name) => {
     const steps = recorded(name).sequence;
     const events = steps.flatMap((step) => decoded(step) ?? []);
@@ -212,7 +212,7 @@ describe("a whole exchange goes as it went with Mesos", () => {
       if (step.env !== undefined) compareEnvironment(rig.machine.launched[0]?.environment ?? {}, step.env);
       const event = decoded(step);
       if (event !== null) {
-        // Said before the loop; a task that the agent has already would be ignored anyway.
+        // The first launch was sent before the loop. The agent would ignore a duplicate anyway.
         if (event !== firstLaunch) provoke(rig, event, subscribed);
         await rig.clock.advance(20);
         const bytes = (await stream?.next()) ?? expect.fail("an event before the subscription");
@@ -248,15 +248,15 @@ describe("a whole exchange goes as it went with Mesos", () => {
   }
 });
 
-describe("what the recordings do not have", () => {
+describe("cases that the recordings do not cover", () => {
   const ids = { framework_id: { value: FRAMEWORK }, executor_id: { value: "e" } };
 
-  test("a heartbeat is accepted and looks nobody up", async () => {
+  test("accepts a heartbeat without looking up the executor", async () => {
     const { port } = await served(new Rig());
     expect((await ask(port, call({ ...ids, type: "HEARTBEAT" }))).statusCode).toBe(202);
   });
 
-  test("a call before the subscription is a 403", async () => {
+  test("responds with 403 to a call before the subscription", async () => {
     const rig = new Rig();
     const { port } = await served(rig);
     await rig.run(runInExecutor("t", executorInfo("e")));
@@ -274,7 +274,7 @@ describe("what the recordings do not have", () => {
       { state: "TASK_RUNNING", source: "SOURCE_EXECUTOR", executor_id: { value: "x" } },
       /ExecutorID in Call: e does not match ExecutorID in TaskStatus: x$/,
     ],
-  ])("an update with %j is a 400", async (fields, text) => {
+  ])("responds with 400 to an update with %j", async (fields, text) => {
     const { port } = await served(new Rig());
     const status = { task_id: { value: "t" }, uuid: "foRD7CJoQ2W992/drdrfXg==", ...fields };
     const response = await ask(port, call({ ...ids, type: "UPDATE", update: { status } }));
@@ -282,7 +282,7 @@ describe("what the recordings do not have", () => {
     expect(await textOf(response)).toMatch(text);
   });
 
-  test("a body that is too long is a 413 with the limit's name, and the connection can be used on", async () => {
+  test("responds with 413 and the limit's name to an oversized body, and keeps the connection usable", async () => {
     const { port } = await served(new Rig());
     const response = await ask(port, call({}), Buffer.alloc(REQUEST_BYTES_MAX + 1, " "));
     expect([response.statusCode, await textOf(response)]).toEqual([
@@ -292,7 +292,7 @@ describe("what the recordings do not have", () => {
     expect(response.headers.connection).toBe("keep-alive");
   });
 
-  test("a closed stream is noticed: the executor counts as disconnected", async () => {
+  test("marks the executor as disconnected when its stream closes", async () => {
     const rig = new Rig();
     const { agent, port } = await served(rig);
     await rig.run(runInExecutor("t", executorInfo("e")));
@@ -302,7 +302,7 @@ describe("what the recordings do not have", () => {
     await expect.poll(() => agent.status().executors[0]?.connected).toBe(false);
   });
 
-  test("health, version and state", async () => {
+  test("serves health, version and state", async () => {
     const { port } = await served(new Rig());
     const get = (path: string) => ask(port, { method: "GET", path, headers: {} });
     const health = await get("/health");

@@ -1,4 +1,4 @@
-// The container of an executor is as large as its tasks need it.
+// The resource limits of executors and tasks.
 import { expect, test } from "vitest";
 import { limitsOfExecutor, limitsOfTask } from "../../../src/agents/limits-of-tasks.ts";
 import type { Resource, TaskInfo } from "../../../src/contract/types.ts";
@@ -13,7 +13,7 @@ const task = (cpus: number, mem: number, limits?: TaskInfo["limits"]) => ({
   ...(limits === undefined ? {} : { limits }),
 });
 
-test("it has what it and its tasks have together", () => {
+test("gives an executor the sum of its own and its tasks' resources", () => {
   const executor = { resources: needs(0.1, 32) };
   expect(limitsOfExecutor(executor, [task(1, 64), task(0.5, 128)])).toEqual({
     cpuMillis: 1600,
@@ -28,13 +28,13 @@ test("it has what it and its tasks have together", () => {
     memoryBytes: 288 * MB,
     softMemoryBytes: 96 * MB,
   });
-  // One without a limit is not to suffer from that of another.
+  // A task without a CPU limit must not be throttled by another task's limit.
   expect(limitsOfExecutor(executor, [task(1, 64, limits), task(1, 64)]).cpuHard).toBe(false);
   expect(limitsOfExecutor(executor, []).cpuHard).toBe(false);
   const without = { mem: { value: Number.POSITIVE_INFINITY } };
   expect(limitsOfExecutor(executor, [task(1, 64, without)]).memoryBytes).toBe(0);
 });
 
-test("a task has its own", () => {
+test("derives a task's limits from its own resources", () => {
   expect(limitsOfTask(task(1, 64))).toEqual({ cpuMillis: 1000, cpuHard: false, memoryBytes: 64 * MB });
 });

@@ -1,5 +1,5 @@
-// Custom executors and persistent volumes: they see those of their first task from their start on, and are shown those of
-// later tasks before they hear of these.
+// Persistent volumes of custom executors: the first task's are mounted at launch, and later tasks' are attached before
+// delivery.
 import { expect, test } from "vitest";
 import type { Agent, ExecutorStream } from "../../../src/agents/agent-types.ts";
 import type { AgentVolume, ToAgent } from "../../../src/contract/agent-protocol.ts";
@@ -77,7 +77,7 @@ async function started(...volumes: readonly string[]): Promise<World> {
   return world;
 }
 
-test("an executor sees its own volumes and those of its first task; these are free when the task has ended", async () => {
+test("mounts the executor's and its first task's volumes, and releases the task's when it terminates", async () => {
   const world = await started("own", "v1");
   await world.run("t1", [use("v1")]);
   const [spec] = world.rig.machine.launched;
@@ -89,7 +89,7 @@ test("an executor sees its own volumes and those of its first task; these are fr
   expect([...world.rig.volumes.folders.keys()]).toEqual([folder("own")]);
 });
 
-test("a volume of an executor's task stays until the executor has ended, also when its framework is gone", async () => {
+test("keeps a task's volume until the executor exits, even after the framework is removed", async () => {
   const world = await started("own", "v1");
   await world.run("t1", [use("v1")]);
   world.rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });
@@ -100,7 +100,7 @@ test("a volume of an executor's task stays until the executor has ended, also wh
   expect(world.rig.volumes.folders.size).toBe(0);
 });
 
-test("one that runs is shown the volumes of a later task before it hears of the task", async () => {
+test("attaches a later task's volumes to a running executor before delivering the task", async () => {
   const world = await started("own", "v1");
   await world.run("t1", []);
   await world.subscribe();
@@ -109,7 +109,7 @@ test("one that runs is shown the volumes of a later task before it hears of the 
   expect(world.launched()).toEqual(["t1", "t2"]);
 });
 
-test("the task waits until its volume is made", async () => {
+test("delays the task until its volume is created", async () => {
   const world = await started("own");
   await world.run("t1", []);
   await world.subscribe();
@@ -125,7 +125,7 @@ test("the task waits until its volume is made", async () => {
   expect(world.launched()).toEqual(["t1", "t2"]);
 });
 
-test("a volume that cannot be shown or made fails the task, not the executor", async () => {
+test("fails the task, not the executor, if a volume cannot be attached or created", async () => {
   const world = await started("own", "v1");
   await world.run("t1", []);
   await world.subscribe();
@@ -148,7 +148,7 @@ test("a volume that cannot be shown or made fails the task, not the executor", a
   expect(world.rig.machine.running()).toHaveLength(1);
 });
 
-test("a restart of the agent in between changes nothing of that", async () => {
+test("resumes the attachment after an agent restart", async () => {
   const world = await started("own", "v1");
   await world.run("t1", []);
   await world.run("t2", [use("v1")]);
@@ -160,7 +160,7 @@ test("a restart of the agent in between changes nothing of that", async () => {
   expect(world.launched()).toEqual(["t1", "t2"]);
 });
 
-test("a volume in the way of another one that is in use is refused, also in an image that runs", async () => {
+test("rejects a volume that conflicts with one in use, also in a running executor with an image", async () => {
   const world = await started("own", "v1", "v2");
   await world.run("t1", [use("v1", "data")]);
   await world.run("t2", [use("v2", "data")]);
@@ -172,7 +172,7 @@ test("a volume in the way of another one that is in use is refused, also in an i
   expect(world.rig.master.states("t4")).toEqual([]);
 });
 
-test("one with an image cannot be shown more than it sees, and its task is told so", async () => {
+test("rejects a task that would add volumes to a running executor with an image", async () => {
   const world = new World();
   const rig = new Rig({ runtime: "containerd" });
   Object.assign(world, { rig });

@@ -1,4 +1,4 @@
-// Custom executors as the supervisor sees them: launched once, told what to do, heard, missed when they are gone.
+// The supervisor's handling of custom executors: launch, subscription, updates, kills, exit and recovery.
 import { describe, expect, test } from "vitest";
 import type { Agent, ExecutorStream } from "../../../src/agents/agent-types.ts";
 import { uuidBytes } from "../../../src/agents/statuses.ts";
@@ -54,7 +54,7 @@ async function withExecutor(settings = {}): Promise<{ rig: Rig; agent: Agent; ex
   return { rig, agent, executor };
 }
 
-test("an executor's container grows with its tasks, and gives back what none of them needs", async () => {
+test("grows an executor's container with its tasks and releases the resources that they no longer need", async () => {
   const { rig, agent } = await withExecutor();
   const megabytes = () => {
     const { memoryBytes = 0, softMemoryBytes = 0 } = rig.machine.resized.at(-1) ?? {};
@@ -65,12 +65,12 @@ test("an executor's container grows with its tasks, and gives back what none of 
   expect(megabytes()).toEqual([128, 128]);
   await update(agent, status("t2", "TASK_FINISHED"));
   await rig.clock.advance(10);
-  // What is still in use there must not end the executor.
+  // The hard limit stays, so that memory still in use does not get the executor killed.
   expect(megabytes()).toEqual([128, 64]);
 });
 
 describe("launch and subscription", () => {
-  test("the executor has its environment and is launched once for all of its tasks", async () => {
+  test("launches the executor once for all its tasks, with its environment", async () => {
     const { rig, executor } = await withExecutor();
     await rig.run(runInExecutor("t2", executorInfo(EXECUTOR)));
     expect(rig.machine.launched).toHaveLength(1);
@@ -93,7 +93,7 @@ describe("launch and subscription", () => {
     });
   });
 
-  test("tasks wait until the executor subscribes; it is told who it is", async () => {
+  test("holds tasks until the executor subscribes, and sends it its identity", async () => {
     const { rig, executor } = await withExecutor();
     expect(executor.events[0]?.subscribed).toMatchObject({
       executor_info: { executor_id: { value: EXECUTOR }, type: "CUSTOM", framework_id: { value: FRAMEWORK } },
@@ -107,7 +107,7 @@ describe("launch and subscription", () => {
     });
   });
 
-  test("who is not known is refused in Mesos' words", async () => {
+  test("rejects an unknown executor with Mesos' message", async () => {
     const rig = new Rig();
     const agent = await rig.startAgent();
     expect(await subscribe(agent, new FakeExecutor())).toEqual({
@@ -126,7 +126,7 @@ describe("launch and subscription", () => {
     });
   });
 
-  test("a new subscription ends the older stream", async () => {
+  test("closes the previous stream on a new subscription", async () => {
     const { agent, executor } = await withExecutor();
     const again = new FakeExecutor("stream-2");
     await subscribe(agent, again, {
@@ -136,13 +136,13 @@ describe("launch and subscription", () => {
     expect(again.types()).toEqual(["SUBSCRIBED"]);
   });
 
-  test("a heartbeat comes every 30 min", async () => {
+  test("sends a heartbeat every 30 min", async () => {
     const { rig, executor } = await withExecutor();
     await rig.clock.advance(2 * 1_800_000 + 1_000);
     expect(executor.types().slice(2)).toEqual(["HEARTBEAT", "HEARTBEAT"]);
   });
 
-  test("an executor that does not subscribe in time is killed and its tasks have failed", async () => {
+  test("kills an executor that does not subscribe in time and fails its tasks", async () => {
     const rig = new Rig();
     await rig.startAgent();
     await rig.run(runInExecutor("t1", executorInfo(EXECUTOR)));
@@ -157,7 +157,7 @@ describe("launch and subscription", () => {
 });
 
 describe("updates and messages", () => {
-  test("an update is completed by the agent, acknowledged to the executor and sent on", async () => {
+  test("completes an update, acknowledges it to the executor and forwards it", async () => {
     const { rig, agent, executor } = await withExecutor();
     const running = status("t1", "TASK_RUNNING");
     expect(await update(agent, { ...running, message: "hello" })).toEqual({ status: 202, text: "" });
@@ -177,7 +177,7 @@ describe("updates and messages", () => {
     expect(sent?.executor_id).toBeUndefined();
   });
 
-  test("a repeated update is acknowledged again and sent once", async () => {
+  test("acknowledges a duplicate update again but forwards it once", async () => {
     const { rig, agent, executor } = await withExecutor();
     const running = status("t1", "TASK_RUNNING");
     await update(agent, running);
@@ -188,14 +188,14 @@ describe("updates and messages", () => {
     expect(rig.master.statuses("t1")).toHaveLength(1);
   });
 
-  test("nothing follows a terminal update", async () => {
+  test("drops updates after a terminal one", async () => {
     const { rig, agent } = await withExecutor();
     for (const state of ["TASK_FINISHED", "TASK_RUNNING"] as const) await update(agent, status("t1", state));
     await rig.clock.advance(100);
     expect(rig.master.states("t1")).toEqual(["TASK_FINISHED"]);
   });
 
-  test("messages go both ways", async () => {
+  test("forwards messages in both directions", async () => {
     const { rig, agent, executor } = await withExecutor();
     const data = Uint8Array.of(1, 2, 3);
     await agent.executors.call({ ...ids, type: "MESSAGE", message: { data } }, null);
@@ -211,7 +211,7 @@ describe("updates and messages", () => {
 describe("killing", () => {
   const kill = { kind: "kill", frameworkId: FRAMEWORK, taskId: "t1" } as const;
 
-  test("is the executor's business: it gets the call's policy", async () => {
+  test("is delegated to the executor, with the call's kill policy", async () => {
     const { rig, executor } = await withExecutor();
     rig.master.send({ ...kill, killPolicy: { grace_period: seconds(1) } });
     await rig.clock.advance(10);
@@ -222,7 +222,7 @@ describe("killing", () => {
     expect(rig.machine.signals).toEqual([]);
   });
 
-  test("before the delivery the task is KILLED, and an executor without any other task with it", async () => {
+  test("before delivery reports TASK_KILLED and shuts down an executor that has no other task", async () => {
     const rig = new Rig();
     await rig.startAgent();
     await rig.run(runInExecutor("t1", executorInfo(EXECUTOR)));
@@ -235,7 +235,7 @@ describe("killing", () => {
     expect(rig.machine.running()).toEqual([]);
   });
 
-  test("while the executor is away it is told when it is back", async () => {
+  test("while the executor is disconnected is sent when it resubscribes", async () => {
     const { rig, agent, executor } = await withExecutor();
     agent.executors.disconnected(executor.id);
     rig.master.send(kill);
@@ -248,8 +248,8 @@ describe("killing", () => {
   });
 });
 
-describe("the end of an executor", () => {
-  test("is told before its tasks' TASK_FAILED", async () => {
+describe("an executor's termination", () => {
+  test("is reported before its tasks' TASK_FAILED", async () => {
     const { rig, executor } = await withExecutor();
     rig.machine.end(rig.machine.running()[0] ?? expect.fail(), 9 * 256);
     await rig.clock.advance(100);
@@ -272,7 +272,7 @@ describe("the end of an executor", () => {
     expect(executor.closed).toBe(true);
   });
 
-  test("by order: SHUTDOWN, and SIGKILL after the grace", async () => {
+  test("on request sends SHUTDOWN, then SIGKILL after the grace period", async () => {
     const { rig, executor } = await withExecutor();
     rig.master.send({ kind: "shutdown-executor", frameworkId: FRAMEWORK, executorId: EXECUTOR });
     await rig.clock.advance(4_000);
@@ -282,7 +282,7 @@ describe("the end of an executor", () => {
     expect(rig.machine.signals.map(({ signal }) => signal)).toEqual(["SIGKILL"]);
   });
 
-  test("a task for an executor that is ending is not launched", async () => {
+  test("prevents new tasks from launching in it", async () => {
     const { rig } = await withExecutor();
     rig.master.send({ kind: "shutdown-executor", frameworkId: FRAMEWORK, executorId: EXECUTOR });
     await rig.run(runInExecutor("t2", executorInfo(EXECUTOR)));
@@ -293,13 +293,13 @@ describe("the end of an executor", () => {
   });
 });
 
-describe("across a restart of the agent", () => {
+describe("across an agent restart", () => {
   async function restarted(rig: Rig): Promise<Agent> {
     rig.kill();
     return rig.startAgent();
   }
 
-  test("the executor comes back with what was not acknowledged; nothing is lost or doubled", async () => {
+  test("accepts the executor's unacknowledged updates without loss or duplicates", async () => {
     const { rig, agent, executor } = await withExecutor();
     const task = executor.events[1]?.launch?.task ?? expect.fail();
     const running = status("t1", "TASK_RUNNING");
@@ -317,7 +317,7 @@ describe("across a restart of the agent", () => {
     expect(rig.master.states("t1")).toEqual(["TASK_RUNNING", "TASK_FINISHED"]);
   });
 
-  test("a task that it was sent and does not know is dropped", async () => {
+  test("drops a delivered task that the executor does not know", async () => {
     const { rig } = await withExecutor();
     const later = await restarted(rig);
     await subscribe(later, new FakeExecutor("stream-2"));
@@ -328,7 +328,7 @@ describe("across a restart of the agent", () => {
     });
   });
 
-  test("a task that was never sent is sent now", async () => {
+  test("delivers a task that was never sent", async () => {
     const rig = new Rig();
     await rig.startAgent();
     await rig.run(runInExecutor("t1", executorInfo(EXECUTOR)));
@@ -338,7 +338,7 @@ describe("across a restart of the agent", () => {
     expect(executor.types()).toEqual(["SUBSCRIBED", "LAUNCH"]);
   });
 
-  test("the registration names the living executors", async () => {
+  test("lists the live executors in the registration", async () => {
     const { rig } = await withExecutor();
     await restarted(rig);
     const register = rig.master.frames.filter((frame) => frame.kind === "register").at(-1);
@@ -347,7 +347,7 @@ describe("across a restart of the agent", () => {
     ]);
   });
 
-  test("one that does not come back is killed", async () => {
+  test("kills an executor that does not resubscribe", async () => {
     const { rig } = await withExecutor();
     await restarted(rig);
     await rig.clock.advance(16_000);
@@ -359,7 +359,7 @@ describe("across a restart of the agent", () => {
   });
 });
 
-test("an executor that the agent cannot give is refused by name", async () => {
+test("rejects an executor with an unsupported feature by name", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runInExecutor("t1", executorInfo(EXECUTOR, { type: "DEFAULT" })));

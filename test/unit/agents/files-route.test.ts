@@ -1,4 +1,4 @@
-// Sandbox files over HTTP, as frameworks read them, and what is not shown.
+// Reading sandbox files over HTTP, and the paths that must not be served.
 import { spawn } from "node:child_process";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
@@ -42,7 +42,7 @@ async function get(path: string, query: Record<string, string>): Promise<{ statu
   return { status: response.status, body: await response.text() };
 }
 
-test("a framework reads a file from any byte on, by the virtual path", async () => {
+test("reads a file from any offset by its virtual path", async () => {
   await writeFile(join(sandbox, "stdout"), "0123456789");
   const place = { agent: agent(), path: RUN };
   expect((await readSandboxFile(place, "stdout")).toString()).toBe("0123456789");
@@ -51,7 +51,7 @@ test("a framework reads a file from any byte on, by the virtual path", async () 
   await expect(readSandboxFile(place, "stderr")).rejects.toThrow("404");
 });
 
-test("pieces as JSON, by the path on disk; offset -1 asks for the size", async () => {
+test("reads chunks as JSON by the real path, and returns the size for offset -1", async () => {
   const path = join(sandbox, "stdout");
   await writeFile(path, "0123456789");
   const read = async (query: Record<string, string>) => get("/files/read", { path, ...query });
@@ -63,7 +63,7 @@ test("pieces as JSON, by the path on disk; offset -1 asks for the size", async (
   }
 });
 
-test("any id that a task may have is good in a path, also as somebody types it", async () => {
+test("accepts any valid task id in a path, also as a user would type it", async () => {
   const id = 'half-50% %2F?#&+ü "it\'s"';
   const run = `/frameworks/f/executors/${id}/runs/latest`;
   await mkdir(join(folder, "slaves", "agent", run), { recursive: true });
@@ -76,7 +76,7 @@ test("any id that a task may have is good in a path, also as somebody types it",
   expect(await typed.text()).toBe("typed");
 });
 
-test("links within the sandboxes are followed, those that lead out are not, nor is what is no file", async () => {
+test("follows symlinks within the sandboxes, but not those that lead outside or to special files", async () => {
   await writeFile(join(sandbox, "file"), "inside");
   await symlink(join(sandbox, "file"), join(sandbox, "in"));
   await symlink(join(folder, "secret"), join(sandbox, "out"));
@@ -91,7 +91,7 @@ test("links within the sandboxes are followed, those that lead out are not, nor 
   expect((await download(join(folder, "secret"))).status).toBe(404);
 });
 
-test("a task that swaps a folder for a link while we look gets nothing from outside the sandbox", async () => {
+test("serves nothing outside the sandbox while a task swaps a directory for a symlink", async () => {
   await mkdir(join(sandbox, "real"));
   await writeFile(join(sandbox, "real", "secret"), "inside");
   const swapping = spawn(process.execPath, ["-e", SWAP, sandbox, folder], { stdio: "inherit" });
@@ -108,7 +108,7 @@ test("a task that swaps a folder for a link while we look gets nothing from outs
   }
 });
 
-/** Swaps without a pause for two seconds, from a process of its own: no look of ours is safe from it. */
+/** Swaps continuously for two seconds from a separate process, so that it races with every check. */
 const SWAP = `
   const { renameSync } = require("node:fs");
   const { join } = require("node:path");

@@ -1,4 +1,4 @@
-// The files of a command come before its launch: what the framework is told, and what becomes of a kill and of a restart.
+// Fetching URIs before a launch: status updates, kills and agent restarts.
 import { expect, test } from "vitest";
 import { FETCHES_IN_FLIGHT_MAX } from "../../../src/agents/fetcher/limits.ts";
 import type { FetchOrder } from "../../../src/agents/ports.ts";
@@ -12,7 +12,7 @@ const kinds: readonly (readonly [string, () => RunTask])[] = [
   ["an executor", () => runInExecutor("t", executorInfo("e", { command }))],
 ];
 
-/** A fetcher that ends when the test, or the agent, says so. */
+/** A fetcher that finishes only when the test completes it or the agent aborts it. */
 class HeldFetches {
   readonly orders: FetchOrder[] = [];
   #finish: (() => void)[] = [];
@@ -39,7 +39,7 @@ async function fetching(run: RunTask): Promise<{ rig: Rig; fetches: HeldFetches 
   return { rig, fetches };
 }
 
-test.each(kinds)("%s is launched when its files are there", async (_kind, run) => {
+test.each(kinds)("%s is launched after its files are fetched", async (_kind, run) => {
   const { rig, fetches } = await fetching(run());
   expect(rig.machine.launched).toEqual([]);
   fetches.finish();
@@ -47,7 +47,7 @@ test.each(kinds)("%s is launched when its files are there", async (_kind, run) =
   expect(fetches.orders).toEqual([{ sandbox: rig.machine.launched[0]?.sandbox, user: "nobody", uris }]);
 });
 
-test.each(kinds)("%s whose files cannot be had fails in Mesos' words", async (_kind, run) => {
+test.each(kinds)("%s fails with Mesos' message if the fetch fails", async (_kind, run) => {
   const rig = new Rig();
   rig.fetch = () => Promise.reject(new Error("no such file"));
   await rig.startAgent();
@@ -64,7 +64,7 @@ test.each(kinds)("%s whose files cannot be had fails in Mesos' words", async (_k
   expect(rig.machine.launched).toEqual([]);
 });
 
-test.each(kinds)("%s that is killed meanwhile ends as killed, at once", async (_kind, run) => {
+test.each(kinds)("%s that is killed during the fetch is reported as killed immediately", async (_kind, run) => {
   const { rig } = await fetching(run());
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
   await rig.clock.advance(100);
@@ -74,7 +74,7 @@ test.each(kinds)("%s that is killed meanwhile ends as killed, at once", async (_
   expect(rig.machine.launched).toEqual([]);
 });
 
-test("a task that waits for its turn to fetch is killed at once too", async () => {
+test("kills a task immediately while its fetch is queued", async () => {
   const { rig, fetches } = await fetching(runCommand("t0", "", { command }));
   for (let task = 1; task <= FETCHES_IN_FLIGHT_MAX; task++)
     await rig.run(runCommand(`t${task}`, "", { command }));
@@ -88,7 +88,7 @@ test("a task that waits for its turn to fetch is killed at once too", async () =
   expect(rig.machine.launched).toHaveLength(FETCHES_IN_FLIGHT_MAX);
 });
 
-test.each(kinds)("%s gets its files anew from an agent that is started again", async (_kind, run) => {
+test.each(kinds)("%s is fetched again after an agent restart", async (_kind, run) => {
   const { rig, fetches } = await fetching(run());
   rig.kill();
   await rig.startAgent();
@@ -99,7 +99,7 @@ test.each(kinds)("%s gets its files anew from an agent that is started again", a
   expect(rig.machine.launched).toHaveLength(1);
 });
 
-test("a copy of the work folder on another machine does not run the task a second time", async () => {
+test("does not run the task again from a copy of the work directory on another machine", async () => {
   const place = (name: string) => ({ machineId: name, bootId: name });
   const rig = new Rig({ settings: { place: place("a") } });
   rig.fetch = new HeldFetches().fetch;

@@ -6,7 +6,7 @@ const gpus = (value: number): Resource => ({ name: "gpus", type: "SCALAR", scala
 const image = { type: "DOCKER", docker: { image: "app" } } as const;
 const asking = (value: number): Partial<TaskInfo> => ({ container: image, resources: [gpus(value)] });
 
-test("a task holds whole GPUs until it has ended, also when the agent is started again", async () => {
+test("assigns whole GPUs to a task until it terminates, also across an agent restart", async () => {
   const rig = new Rig({ runtime: "containerd", settings: { gpus: ["gpu=0", "gpu=1", "gpu=2"] } });
   await rig.startAgent();
   const held = () => rig.machine.launched.map(({ gpus: held }) => held?.devices);
@@ -22,7 +22,7 @@ test("a task holds whole GPUs until it has ended, also when the agent is started
   expect(held().at(-1)).toEqual(["gpu=0"]);
 });
 
-test("an executor sees the GPUs of its live tasks, a later task's before it hears of the task", async () => {
+test("gives an executor its live tasks' GPUs, attaching a later task's before delivery", async () => {
   const rig = new Rig({ runtime: "containerd", settings: { gpus: ["gpu=0", "gpu=1", "gpu=2"] } });
   const agent = await rig.startAgent();
   const executor = executorInfo("e", { container: image });

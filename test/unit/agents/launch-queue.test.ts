@@ -1,9 +1,9 @@
-// Launches that wait for others, such as a registry, stand in nobody's way.
+// Launches that wait for an external service, such as a registry, do not block other launches.
 import { expect, test } from "vitest";
 import { LAUNCHES_IN_FLIGHT_MAX } from "../../../src/agents/limits.ts";
 import { FRAMEWORK, Rig, runCommand } from "./rig/rig.ts";
 
-test("tasks whose images take for ever do not keep others from starting, and can be killed", async () => {
+test("starts other tasks while image pulls hang, and can kill the pulling tasks", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const pulling = Array.from({ length: LAUNCHES_IN_FLIGHT_MAX + 1 }, (_, i) => `pulling-${i}`);
@@ -20,7 +20,7 @@ test("tasks whose images take for ever do not keep others from starting, and can
   expect(rig.machine.launched).toHaveLength(pulling.length);
 });
 
-test("what comes of many launches is written down together", async () => {
+test("checkpoints the results of many launches in batches", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const ids = Array.from({ length: 10 * LAUNCHES_IN_FLIGHT_MAX }, (_, i) => `t${i}`);

@@ -1,4 +1,4 @@
-// How the agent finds the leading master and keeps to it.
+// How the agent finds the leading master and stays connected.
 import { expect, test } from "vitest";
 import { packFrame, unpackToAgent } from "../../../src/agents/frames.ts";
 import {
@@ -16,7 +16,7 @@ function registrations(rig: Rig) {
   return rig.master.frames.filter((frame) => frame.kind === "register");
 }
 
-test("the first registration has no id; the later ones have the id that was given", async () => {
+test("registers without an id first, and with the assigned id afterwards", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.master.breakConnection();
@@ -33,7 +33,7 @@ test("the first registration has no id; the later ones have the id that was give
   });
 });
 
-test("masters that are down are tried in turn, first after 100 to 200 ms each, then ever slower", async () => {
+test("tries unavailable masters in turn, after 100 to 200 ms at first, then with exponential backoff", async () => {
   const rig = new Rig({ masters });
   rig.master.down = true;
   await rig.startAgent();
@@ -49,7 +49,7 @@ test("masters that are down are tried in turn, first after 100 to 200 ms each, t
   expect(gaps.at(-1)).toBeGreaterThanOrEqual(2_000);
 });
 
-test("a redirect is followed at once", async () => {
+test("follows a redirect immediately", async () => {
   const rig = new Rig({ masters });
   rig.master.onRegister = (_frame, reply) => {
     if (rig.master.dials.at(-1)?.address === "m9:5050") {
@@ -64,7 +64,7 @@ test("a redirect is followed at once", async () => {
   });
 });
 
-test("an agent that is not admitted goes on trying, with waits", async () => {
+test("retries with backoff when it is not admitted", async () => {
   const rig = new Rig({ masters: ["m1:5050"] });
   rig.master.onRegister = (_frame, reply) => reply({ kind: "redirect", leader: null, reason: "no domain" });
   const agent = await rig.startAgent();
@@ -74,7 +74,7 @@ test("an agent that is not admitted goes on trying, with waits", async () => {
   expect(rig.master.dials.length).toBeLessThan(100);
 });
 
-test("redirects in a circle are not followed without a wait", async () => {
+test("backs off in a redirect loop", async () => {
   const rig = new Rig({ masters });
   rig.master.onRegister = (_frame, reply) => reply({ kind: "redirect", leader: "m2:5050" });
   await rig.startAgent();
@@ -82,7 +82,7 @@ test("redirects in a circle are not followed without a wait", async () => {
   expect(rig.master.dials.length).toBeLessThan(100);
 });
 
-test("silence longer than the master said is a dead connection; a ping is an answer", async () => {
+test("closes a connection that is silent for longer than the master's timeout, and responds to pings", async () => {
   const rig = new Rig();
   rig.master.silenceMsMax = 1_000;
   await rig.startAgent();
@@ -96,7 +96,7 @@ test("silence longer than the master said is a dead connection; a ping is an ans
   expect(registrations(rig)).toHaveLength(2);
 });
 
-test("a master that does not answer the registration is given up", async () => {
+test("abandons a master that does not respond to the registration", async () => {
   const rig = new Rig({ masters });
   rig.master.onRegister = () => undefined;
   await rig.startAgent();
@@ -104,7 +104,7 @@ test("a master that does not answer the registration is given up", async () => {
   expect(rig.master.dials.map(({ address }) => address)).toEqual(["m1:5050", "m2:5050"]);
 });
 
-test("a registration tells every task that is not over and acknowledged", async () => {
+test("registers with every task whose terminal update is not yet acknowledged", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("over", "exit:0"));
@@ -118,7 +118,7 @@ test("a registration tells every task that is not over and acknowledged", async 
   ]);
 });
 
-test("a registration tells what older connections brought, when that is durable", async () => {
+test("registers only after the frames of older connections are durable, and includes their tasks", async () => {
   const rig = new Rig({ masters });
   await rig.startAgent();
   let free = () => {};
@@ -136,7 +136,7 @@ test("a registration tells what older connections brought, when that is durable"
   expect(registrations(rig)[1]?.tasks).toMatchObject([{ taskId: "first" }, { taskId: "second" }]);
 });
 
-test("a registration that became ready too late is not sent to the next master", async () => {
+test("does not send a stale registration to the next master", async () => {
   const rig = new Rig({ masters });
   await rig.startAgent();
   let free = () => {};
@@ -152,7 +152,7 @@ test("a registration that became ready too late is not sent to the next master",
   expect(registrations(rig)).toHaveLength(2);
 });
 
-test("updates of one turn go in one frame to a master that takes that, and alone to one that does not", async () => {
+test("batches the updates of one tick only if the master supports batches", async () => {
   const rig = new Rig();
   rig.master.acknowledges = false;
   await rig.startAgent();
@@ -170,7 +170,7 @@ test("updates of one turn go in one frame to a master that takes that, and alone
   expect(rig.master.frames.at(-1)).toMatchObject({ kind: "status", status: { task_id: { value: "c" } } });
 });
 
-test("tasks that come together run as if each had come alone, with the role of their offers", async () => {
+test("runs batched tasks as if each had been sent alone, with their offer's role", async () => {
   const rig = new Rig();
   await rig.startAgent();
   expect(registrations(rig)[0]).toMatchObject({ tasksPerRunMax: TASKS_PER_RUN_MAX });
@@ -184,7 +184,7 @@ test("tasks that come together run as if each had come alone, with the role of t
   expect(registrations(rig).at(-1)?.tasks).toMatchObject([{ taskId: "a" }, { taskId: "b" }]);
 });
 
-test("a task that cannot be read breaks the connection, and none of its frame runs", async () => {
+test("closes the connection on an undecodable task and runs none of its frame", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const good = encodedTaskInfo(commandTask("good", "run"));
@@ -199,7 +199,7 @@ test("a task that cannot be read breaks the connection, and none of its frame ru
   expect(registrations(rig)).toHaveLength(2);
 });
 
-test("shutdown by the master: every task is killed, the id is forgotten, the agent ends", async () => {
+test("kills every task, discards its id and exits when the master shuts it down", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
@@ -217,7 +217,7 @@ test.each([
     "as older masters say it",
     { kind: "shutdown", message: "Agent cluster-S0 came back with cpus:1, which is" },
   ],
-] as const)("an agent that the master refuses %s ends, and its tasks go on", async (_how, answer) => {
+] as const)("exits and leaves its tasks running when the master rejects it %s", async (_how, answer) => {
   const rig = new Rig();
   const { onRegister } = rig.master;
   await rig.startAgent();
@@ -235,7 +235,7 @@ test.each([
   });
 });
 
-test("an agent that was taken as it is goes on trying, whatever a later master says", async () => {
+test("keeps retrying after a rejection if it has registered before", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.master.onRegister = (_frame, reply) =>
@@ -246,7 +246,7 @@ test("an agent that was taken as it is goes on trying, whatever a later master s
   expect(registrations(rig).length).toBeGreaterThan(5);
 });
 
-test("a copy of an agent that is there becomes an agent of its own", async () => {
+test("registers as a new agent if it is a copy of a live agent", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
@@ -255,7 +255,7 @@ test("a copy of an agent that is there becomes an agent of its own", async () =>
     if (frame.agentId === undefined) onRegister(frame, reply);
     else reply({ kind: "redirect", leader: null, reason: "it is connected already", twin: true });
   };
-  // Nothing runs where the copy is.
+  // No containers run on the copy's machine.
   rig.machine.forgetAll();
   rig.master.agentId = "cluster-S1";
   const agent = await rig.startAgent();
@@ -265,7 +265,7 @@ test("a copy of an agent that is there becomes an agent of its own", async () =>
   expect(rig.master.states("t")).not.toContain("TASK_FAILED");
 });
 
-test("an agent whose tasks run does not give them up, whoever has its id", async () => {
+test("keeps its running tasks even if another agent has its id", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
@@ -277,7 +277,7 @@ test("an agent whose tasks run does not give them up, whoever has its id", async
   expect(rig.machine.running()).toHaveLength(1);
 });
 
-test("an agent says when its folder comes from another machine, until it is taken there", async () => {
+test("reports that its work directory was moved until it has registered on the new machine", async () => {
   const on = (machineId: string, bootId: string) => ({ settings: { place: { machineId, bootId } } });
   const rig = new Rig(on("a", "1"));
   await rig.startAgent();
@@ -289,7 +289,7 @@ test("an agent says when its folder comes from another machine, until it is take
   expect(registrations(rig).map(({ moved }) => moved)).toEqual([undefined, undefined, true, undefined]);
 });
 
-test("an agent that is shut down instead of registered ends as refused", async () => {
+test("exits as rejected if the master responds to its registration with a shutdown", async () => {
   const rig = new Rig();
   rig.master.onRegister = (_frame, reply) => reply({ kind: "shutdown", message: "you are gone" });
   await rig.startAgent();
@@ -297,7 +297,7 @@ test("an agent that is shut down instead of registered ends as refused", async (
   expect(rig.ends).toEqual([{ reason: "you are gone", failed: false, refused: true }]);
 });
 
-test("shutdown by the operator: tasks are killed, their ends told, then the agent unregisters", async () => {
+test("kills its tasks, reports their terminal states, then unregisters on an operator's shutdown", async () => {
   const rig = new Rig();
   const agent = await rig.startAgent();
   await rig.run(runCommand("t", "stubborn"));
@@ -318,7 +318,7 @@ test("stop leaves the tasks running", async () => {
   expect(rig.machine.running()).toHaveLength(1);
 });
 
-test("a frame that is none breaks the connection", async () => {
+test("closes the connection on a malformed frame", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.master.send({ kind: "nonsense" } as never);
@@ -326,7 +326,7 @@ test("a frame that is none breaks the connection", async () => {
   expect(registrations(rig)).toHaveLength(2);
 });
 
-test("frames are checked for size and form", () => {
+test("validates the size and structure of frames", () => {
   const data = new Uint8Array(AGENT_FRAME_BYTES_MAX);
   expect(packFrame({ kind: "executor-message", frameworkId: "f", executorId: "e", data }).ok).toBe(false);
   expect(unpackToAgent(new Uint8Array(AGENT_FRAME_BYTES_MAX + 1)).ok).toBe(false);

@@ -1,4 +1,4 @@
-// What monitoring is told of an agent, read over HTTP before and after something happens on it.
+// The agent's metrics, read over HTTP before and after activity.
 import { expect, test } from "vitest";
 import type { ExecutorStream } from "../../../src/agents/agent-types.ts";
 import { startAgentHttp } from "../../../src/agents/edge/http.ts";
@@ -11,7 +11,7 @@ import { executorInfo, FRAMEWORK, Rig, runInExecutor } from "./rig/rig.ts";
 const SILENT: ExecutorStream = { id: "stream-1", send: () => undefined, close: () => undefined };
 const FROM = { framework_id: { value: FRAMEWORK }, executor_id: { value: "exec-1" } };
 
-test("an agent tells of its tasks, what they use, and what passes through it, in both forms", async () => {
+test("reports tasks, resource usage and message counts in both formats", async () => {
   const rig = new Rig();
   const agent = await rig.startAgent();
   const options = {

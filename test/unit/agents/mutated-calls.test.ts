@@ -1,4 +1,5 @@
-// Every row of an agent's table, tried with damaged requests: an answer that says what is wrong, and no fault of ours.
+// Sends mutated requests for every call in the agent's call tables. Each must get a descriptive response, never an
+// internal error.
 import { expect, test } from "vitest";
 import { startAgentHttp } from "../../../src/agents/edge/http.ts";
 import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/agent-calls.ts";
@@ -39,7 +40,7 @@ const rows = [
   ...AGENT_PATHS.map(({ path }) => [path, null] as const),
 ];
 
-// An agent each: what one call has launched another might wait for.
+// One agent per call, because a call might otherwise wait for a container that another call launched.
 test.each(rows)("%s %s", async (path, type) => {
   const faults: string[] = [];
   const error = (event: string, facts: object = {}) => void faults.push(`${event} ${JSON.stringify(facts)}`);

@@ -1,4 +1,4 @@
-// The agent's operator API: the table of its calls, what it remembers, and calls that are streams.
+// The agent's operator API: the call table, completed objects and streaming calls.
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:http";
@@ -59,12 +59,12 @@ function recordedBody(name: string): any {
   return JSON.parse(readFileSync(file, "utf8")).response.body;
 }
 
-test("every call that Mesos' agents have is in the table, once", () => {
+test("lists every Mesos agent call in the table exactly once", () => {
   const all = Object.keys(enumNumbers.AgentCallType).filter((type) => type !== "UNKNOWN");
   expect(AGENT_CALLS.map(({ type }) => type).sort()).toEqual(all.sort());
 });
 
-test("a custom executor is shown as its framework described it", async () => {
+test("returns a custom executor as its framework described it", async () => {
   const rig = new Rig();
   const { port } = await served(rig);
   const [recorded] = recordedBody("get-executors-custom").get_executors.executors;
@@ -76,7 +76,7 @@ test("a custom executor is shown as its framework described it", async () => {
   expect(framework_id).toBeDefined();
 });
 
-test("an agent that drains says since when, and how long its tasks may take", async () => {
+test("reports a drain's start time and maximum grace period", async () => {
   const rig = new Rig();
   const { port } = await served(rig);
   const { agent_info: _info, ...recorded } = recordedBody("get-agent-draining").get_agent;
@@ -90,7 +90,7 @@ test("an agent that drains says since when, and how long its tasks may take", as
   expect(drains).toEqual({ ...recorded, estimated_drain_start_time: began });
 });
 
-test("of resource providers there are none, and none can be added", async () => {
+test("lists no resource providers and rejects adding one", async () => {
   const { port } = await served(new Rig());
   const info = { type: "org.apache.mesos.rp.local.storage", name: "disks" };
   const answers: readonly (readonly [AgentCall, number, string])[] = [
@@ -118,7 +118,7 @@ test("of resource providers there are none, and none can be added", async () => 
   }
 });
 
-test("the agent's own log is read like the file of a sandbox, where there is one", async () => {
+test("serves the agent's log file, if it has one, like a sandbox file", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-log-"));
   closing.push(() => rm(folder, { recursive: true }));
   const logFile = join(folder, "agent.log");
@@ -138,7 +138,7 @@ test("the agent's own log is read like the file of a sandbox, where there is one
   expect((await ask(without.port, { path: "/files/download?path=/slave/log" })).status).toBe(404);
 });
 
-test("an agent that looks for its containers says nothing of them yet", async () => {
+test("does not report containers during recovery", async () => {
   const rig = new Rig();
   const agent = rig.newAgent();
   const options = { agent, version: "0.1.0", tracer: silentTracer, host: "127.0.0.1", port: 0 };
@@ -156,7 +156,7 @@ test("an agent that looks for its containers says nothing of them yet", async ()
   expect(await statuses()).toEqual([200, 200]);
 });
 
-test("the tasks of a pod are its executor's; their containers are shown if they are asked for", async () => {
+test("lists a pod's tasks under its executor, and their containers on request", async () => {
   const rig = new Rig();
   const { port } = await served(rig);
   const tasks = [commandTask("a", "run"), commandTask("b", "exit:0:1000"), commandTask("c", "run")];
@@ -185,8 +185,8 @@ test("the tasks of a pod are its executor's; their containers are shown if they 
   ]);
 });
 
-describe("what is over", () => {
-  test("a task is queued, launched, and completed when its end has been acknowledged", async () => {
+describe("completed objects", () => {
+  test("moves a task from queued to launched, and to completed when its terminal update is acknowledged", async () => {
     const rig = new Rig();
     const { port } = await served(rig);
     const lists = async () => {
@@ -216,7 +216,7 @@ describe("what is over", () => {
     ]);
   });
 
-  test("a framework is completed while it has nothing here, and keeps its past when it comes back", async () => {
+  test("lists a framework without tasks as completed, and keeps its history when it returns", async () => {
     const rig = new Rig();
     const { port } = await served(rig);
     const frameworks = async () => {
@@ -233,7 +233,7 @@ describe("what is over", () => {
     expect(completed_executors?.map(({ executor_info }) => executor_info.executor_id.value)).toEqual(["one"]);
   });
 
-  test("no more is remembered than the limits say: the oldest goes", async () => {
+  test("evicts the oldest entries at the limits", async () => {
     const rig = new Rig();
     const { facts } = await rig.startAgent();
     await rig.run(runCommand("t", "run"));
@@ -254,7 +254,7 @@ describe("what is over", () => {
   });
 });
 
-test("what is over is known to the agent that is started after one that was killed", async () => {
+test("survive an agent crash", async () => {
   const rig = new Rig();
   const before = await rig.startAgent();
   await rig.run(runCommand("t", "exit:0", { kill_policy: { grace_period: seconds(1) } }));
@@ -269,8 +269,8 @@ test("what is over is known to the agent that is started after one that was kill
   ]);
 });
 
-describe("calls that are streams", () => {
-  /** Says back what it is sent. */
+describe("streaming calls", () => {
+  /** Echoes the messages that it receives. */
   const echo: Endpoint<AgentCallName, AgentCall, AgentResponse> = {
     ...operatorEndpoint,
     handlers: {
@@ -289,7 +289,7 @@ describe("calls that are streams", () => {
     },
   };
 
-  /** With so little patience that a request which is timed fails. */
+  /** Uses a request timeout so short that any request subject to it fails. */
   async function echoPort(): Promise<number> {
     const lasting = new WeakSet<Socket>();
     const agent = await new Rig().startAgent();
@@ -318,7 +318,7 @@ describe("calls that are streams", () => {
     );
   }
 
-  test("a request may go on for longer than any other may take", async () => {
+  test("are exempt from the request timeout", async () => {
     const port = await echoPort();
     const headers = { "Content-Type": "application/recordio", "Message-Content-Type": "application/json" };
     const sent = request({ port, method: "POST", path: "/api/v1", headers });
@@ -333,14 +333,14 @@ describe("calls that are streams", () => {
     expect(await answered).toBe("a,b");
   });
 
-  test("a call of its own is not taken for a stream, nor the other way round", async () => {
+  test("are not interchangeable with non-streaming calls", async () => {
     const port = await echoPort();
     const attach = { type: "ATTACH_CONTAINER_INPUT", attach_container_input: { type: "CONTAINER_ID" } };
     const alone = await call(port, "/api/v1", attach);
     expect([alone.status, alone.text]).toEqual([415, expect.stringContaining("application/recordio")]);
   });
 
-  test("an answer is framed in records, whichever way it is asked for", async () => {
+  test("frame the response as RecordIO for every Accept header", async () => {
     const port = await echoPort();
     const body = {
       type: "ATTACH_CONTAINER_OUTPUT",
@@ -361,7 +361,7 @@ describe("calls that are streams", () => {
   });
 });
 
-test("a path belongs to the longest route that begins it, also below the agent's name", async () => {
+test("routes a path to the longest matching prefix, also under the agent's process name", async () => {
   const { port } = await served(new Rig());
   for (const path of ["/health/x", "/slave(1)/health", "/slave%281%29/state/", "/slave(1)/flags/of?x=/no"]) {
     expect((await ask(port, { path })).status, path).toBe(200);

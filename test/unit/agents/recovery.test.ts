@@ -1,4 +1,4 @@
-// An agent that is killed and started again finds its tasks, loses no status and runs nothing twice (invariant 5).
+// An agent that is killed and restarted recovers its tasks, loses no status update and runs nothing twice.
 
 import { describe, expect, test } from "vitest";
 import { isTerminal } from "../../../src/agents/records.ts";
@@ -19,7 +19,7 @@ function last(rig: Rig, taskId: string) {
   return rig.master.statuses(taskId).at(-1);
 }
 
-test("a task that runs on is watched on", async () => {
+test("keeps monitoring a task that is still running", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "exit:4:60000"));
@@ -29,7 +29,7 @@ test("a task that runs on is watched on", async () => {
   expect(last(rig, "t")).toMatchObject({ state: "TASK_FAILED", message: "Command exited with status 4" });
 });
 
-test("a task that ended meanwhile has its real exit code", async () => {
+test("reports the real exit code of a task that exited while the agent was down", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "exit:0:500"));
@@ -37,7 +37,7 @@ test("a task that ended meanwhile has its real exit code", async () => {
   expect(last(rig, "t")).toMatchObject({ state: "TASK_FINISHED", source: "SOURCE_EXECUTOR" });
 });
 
-test("a task that was killed while it was launched ends, also if its container is gone after a restart", async () => {
+test("terminates a task that was killed during launch, even if its container is gone after a restart", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "undying:500"));
@@ -50,7 +50,7 @@ test("a task that was killed while it was launched ends, also if its container i
   expect(rig.master.states("t")).toEqual(["TASK_KILLED"]);
 });
 
-test("also for a framework without checkpointing", async () => {
+test("also recovers tasks of a framework without checkpointing", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run({ ...runCommand("t", "run"), framework: { ...framework, checkpoint: false } });
@@ -58,7 +58,7 @@ test("also for a framework without checkpointing", async () => {
   expect(rig.machine.running()).toHaveLength(1);
 });
 
-test("a task of whose end nobody knows has failed, and was not killed for all that is known", async () => {
+test("reports a task with an unknown exit status as failed, not killed", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
@@ -67,11 +67,11 @@ test("a task of whose end nobody knows has failed, and was not killed for all th
   await rig.clock.advance(100);
   expect(last(rig, "t")).toMatchObject({
     state: "TASK_FAILED",
-    message: "The container ended and left no exit status",
+    message: "The container terminated without an exit status",
   });
 });
 
-test("a task whose container left no trace has failed", async () => {
+test("fails a task whose container has disappeared", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
@@ -86,7 +86,7 @@ test("a task whose container left no trace has failed", async () => {
 });
 
 test.each(["slow:5000", "pull:5000"])(
-  "a task that was not begun yet (%s) is started by the next agent",
+  "starts a task that had not started yet (%s)",
   async (script) => {
     const rig = new Rig();
     await rig.startAgent();
@@ -103,7 +103,7 @@ test.each([
   ["PARTITION_AWARE", "TASK_DROPPED"],
   ["REGION_AWARE", "TASK_LOST"],
 ] as const)(
-  "after a boot of the machine nobody knows whether it had begun: %s is told %s",
+  "cannot know after a reboot whether a task had started: %s receives %s",
   async (capability, state) => {
     const place = { machineId: "machine", bootId: "one" };
     const rig = new Rig({ settings: { place } });
@@ -119,7 +119,7 @@ test.each([
   },
 );
 
-test("containers are found again all at once", async () => {
+test("recovers containers concurrently", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const ids = Array.from({ length: 30 }, (_, index) => `t${index}`);
@@ -132,7 +132,7 @@ test("containers are found again all at once", async () => {
   expect(agent.status().tasksLive).toBe(ids.length);
 });
 
-test("unacknowledged updates are sent again, with the same uuids and in order", async () => {
+test("resends unacknowledged updates in order, with the same UUIDs", async () => {
   const rig = new Rig();
   rig.master.acknowledges = false;
   await rig.startAgent();
@@ -144,7 +144,7 @@ test("unacknowledged updates are sent again, with the same uuids and in order", 
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"]);
 });
 
-test("a kill's deadline holds across the restart", async () => {
+test("keeps a kill's deadline across the restart", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(30) } }));
@@ -159,7 +159,7 @@ test("a kill's deadline holds across the restart", async () => {
   expect(last(rig, "t")?.state).toBe("TASK_KILLED");
 });
 
-test("containers that no checkpoint names are killed and removed", async () => {
+test("kills and removes orphan containers", async () => {
   const rig = new Rig();
   const foreign = rig.machine.runtime(() => true);
   await foreign.launch({
@@ -175,7 +175,7 @@ test("containers that no checkpoint names are killed and removed", async () => {
   expect([...rig.machine.containers]).toEqual([]);
 });
 
-test("a checkpoint that cannot be written ends the agent before anything follows of it", async () => {
+test("exits on a failed checkpoint write before performing its effects", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.disk.broken = true;
@@ -204,7 +204,7 @@ describe("a crash at any checkpoint write", () => {
     killAtMs: fc.array(fc.nat(1_500), { maxLength: 5 }),
   });
 
-  test("every task ends once, is told to the master, and nothing runs twice", async () => {
+  test("terminates every task once, reports it to the master and runs nothing twice", async () => {
     await fc.assert(
       fc.asyncProperty(plan, async ({ seed, tasks, crashes, kept, killAtMs }) => {
         const rig = new Rig({ seed });
@@ -242,7 +242,7 @@ describe("a crash at any checkpoint write", () => {
     };
   }
 
-  /** Says run until it hears of a task, remembers kills, acknowledges everything. */
+  /** Resends a task until it gets an update for it, remembers kills and acknowledges every update. */
   class ReferenceMaster {
     readonly vanished: string[] = [];
     readonly #rig: Rig;

@@ -1,4 +1,4 @@
-// Updates reach the master in order, one at a time, until each is acknowledged.
+// Status updates reach the master in order, one at a time, and are retried until acknowledged.
 import { expect, test } from "vitest";
 import { FRAMEWORK, Rig, runCommand } from "./rig/rig.ts";
 
@@ -13,7 +13,7 @@ function sent(rig: Rig): readonly string[] {
   return rig.master.statuses("t").map(({ state }) => state);
 }
 
-test("one update is in flight; the next follows its acknowledgement", async () => {
+test("sends the next update only after the previous one is acknowledged", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "exit:0"));
   expect(sent(rig)).toEqual(["TASK_STARTING"]);
@@ -24,7 +24,7 @@ test("one update is in flight; the next follows its acknowledgement", async () =
   }
 });
 
-test("the frame says the newest state besides the update's own", async () => {
+test("includes the task's latest state with each update", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "exit:0:5"));
   await rig.clock.advance(10_000);
@@ -32,7 +32,7 @@ test("the frame says the newest state besides the update's own", async () => {
   expect(frame).toMatchObject({ status: { state: "TASK_STARTING" }, latestState: "TASK_FINISHED" });
 });
 
-test("the end of a task is said soon, whatever waits for its framework", async () => {
+test("reports a terminal state promptly, even if earlier updates are unacknowledged", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "exit:0:5"));
   await rig.clock.advance(1_000);
@@ -40,7 +40,7 @@ test("the end of a task is said soon, whatever waits for its framework", async (
   expect(frame).toMatchObject({ status: { state: "TASK_STARTING" }, latestState: "TASK_FINISHED" });
 });
 
-test("it is sent again after 10 s, 20 s, 40 s … and never more than 10 min apart", async () => {
+test("retries after 10 s, 20 s, 40 s and so on, up to 10 min", async () => {
   const rig = await silentMaster();
   const times: number[] = [];
   rig.master.onStatus = () => times.push(rig.clock.monotonicMs());
@@ -51,7 +51,7 @@ test("it is sent again after 10 s, 20 s, 40 s … and never more than 10 min apa
   expect(Math.max(...gaps)).toBe(600_000);
 });
 
-test("an acknowledgement with another uuid changes nothing", async () => {
+test("ignores an acknowledgement with a different UUID", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "run"));
   rig.master.send({ kind: "acknowledge", frameworkId: FRAMEWORK, taskId: "t", uuid: new Uint8Array(16) });
@@ -59,7 +59,7 @@ test("an acknowledgement with another uuid changes nothing", async () => {
   expect(sent(rig)).toEqual(["TASK_STARTING", "TASK_STARTING"]);
 });
 
-test("an acknowledgement of an update that was acknowledged before changes nothing", async () => {
+test("ignores a duplicate acknowledgement", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "run"));
   const [first] = rig.master.statuses("t");
@@ -68,7 +68,7 @@ test("an acknowledgement of an update that was acknowledged before changes nothi
   expect(sent(rig)).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
 });
 
-test("after a new registration the unacknowledged update is sent at once", async () => {
+test("resends the unacknowledged update immediately after a registration", async () => {
   const rig = await silentMaster();
   await rig.run(runCommand("t", "run"));
   rig.master.breakConnection();
@@ -77,7 +77,7 @@ test("after a new registration the unacknowledged update is sent at once", async
   expect(sent(rig)).toEqual(["TASK_STARTING", "TASK_STARTING"]);
 });
 
-test("a task is forgotten when its end is acknowledged, and not before", async () => {
+test("forgets a task only when its terminal update is acknowledged", async () => {
   const rig = new Rig();
   const agent = await rig.startAgent();
   rig.master.acknowledges = false;
@@ -88,7 +88,7 @@ test("a task is forgotten when its end is acknowledged, and not before", async (
   expect(agent.status()).toMatchObject({ tasks: [], containers: 0, sandboxesKept: 1 });
 });
 
-test("a sandbox is removed a week after its container ended", async () => {
+test("removes a sandbox a week after its container terminated", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "exit:0"));

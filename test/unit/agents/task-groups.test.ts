@@ -31,7 +31,7 @@ async function acknowledgeAll(rig: Rig, ms = 100): Promise<void> {
   }
 }
 
-test("a task reaches folders of the sandbox that it shares with its group", async () => {
+test("lets a task mount directories of its group's sandbox", async () => {
   const source = { type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path: "shared" } } as const;
   const volumes = [{ container_path: "data", mode: "RW", source } as const];
   const { rig, agent } = await rigWith(commandTask("a", "run", { container: { type: "MESOS", volumes } }));
@@ -41,7 +41,7 @@ test("a task reaches folders of the sandbox that it shares with its group", asyn
   expect(spec?.mounts?.[0]).toHaveProperty("sandbox", expect.stringMatching(new RegExp(`/runs/${pod}$`)));
 });
 
-test("what its executor has in the sandbox is there for its tasks", async () => {
+test("makes the volumes in the executor's sandbox available to its tasks", async () => {
   const rig = new Rig({ runtime: "containerd", settings: { gpus: ["gpu=0", "gpu=1"] } });
   await rig.startAgent();
   const volume = { role: "dev", id: "v1", since: 1, source: null };
@@ -77,7 +77,7 @@ test("what its executor has in the sandbox is there for its tasks", async () => 
   expect(spec?.gpus?.devices).toEqual(["gpu=0"]);
 });
 
-test("each task of a group runs in a container of its own, in the pod's", async () => {
+test("runs each task in its own container, nested in the pod", async () => {
   const { rig, agent } = await rigWith(commandTask("a", "run"), commandTask("b", "run"));
   await acknowledgeAll(rig);
   expect(rig.machine.running()).toHaveLength(2);
@@ -95,7 +95,7 @@ test("each task of a group runs in a container of its own, in the pod's", async 
   expect(a?.container_status?.container_id?.parent?.value).toBe(executors[0]?.containerId);
 });
 
-test("tasks share the memory of their group unless they say otherwise", async () => {
+test("shares the group's memory among its tasks unless they opt out", async () => {
   const alone = { type: "MESOS", linux_info: { share_cgroups: false } } as const;
   const { rig } = await rigWith(commandTask("a", "run"), commandTask("b", "run", { container: alone }));
   const MB = 1024 * 1024;
@@ -106,7 +106,7 @@ test("tasks share the memory of their group unless they say otherwise", async ()
   ]);
 });
 
-test("a pod is as large as what is in it, and its tasks may use what there is of it", async () => {
+test("resizes a pod to fit its tasks, which may each use all its memory", async () => {
   const { rig } = await rigWith(commandTask("a", "run"), commandTask("b", "exit:0:500"));
   const MB = 1024 * 1024;
   const [shared] = rig.machine.pods;
@@ -122,12 +122,12 @@ test("a pod is as large as what is in it, and its tasks may use what there is of
     { id, cpuMillis: 1500, memoryBytes: 192 * MB },
     { id: a?.id, memoryBytes: 192 * MB, softMemoryBytes: 64 * MB },
     { memoryBytes: 192 * MB, softMemoryBytes: 64 * MB },
-    // What is in use is not taken away at once.
+    // The hard limit does not shrink, because the memory may still be in use.
     { id, cpuMillis: 1000, memoryBytes: 192 * MB, softMemoryBytes: 128 * MB },
   ]);
 });
 
-test("a task that fails takes its group with it, and the pod ends", async () => {
+test("kills the group and terminates the pod when a task fails", async () => {
   const { rig, agent } = await rigWith(commandTask("a", "run"), commandTask("b", "exit:1:500"));
   await acknowledgeAll(rig, 2_000);
   expect(statesOf(rig, "b").at(-1)).toBe("TASK_FAILED");
@@ -136,7 +136,7 @@ test("a task that fails takes its group with it, and the pod ends", async () => 
   expect(agent.status()).toMatchObject({ containers: 0, executors: [] });
 });
 
-test("a task that finishes leaves the others alone", async () => {
+test("keeps the other tasks running when a task finishes", async () => {
   const { rig, agent } = await rigWith(commandTask("a", "run"), commandTask("b", "exit:0:500"));
   await acknowledgeAll(rig, 2_000);
   expect(statesOf(rig, "b").at(-1)).toBe("TASK_FINISHED");
@@ -144,7 +144,7 @@ test("a task that finishes leaves the others alone", async () => {
   expect(agent.status().executors).toHaveLength(1);
 });
 
-test("a pod takes further groups, whose failure is theirs alone", async () => {
+test("accepts further groups in a pod and isolates their failures", async () => {
   const { rig } = await rigWith(commandTask("a", "run"));
   rig.master.send(group(commandTask("b", "run"), commandTask("c", "exit:1:500")));
   await acknowledgeAll(rig, 2_000);
@@ -152,7 +152,7 @@ test("a pod takes further groups, whose failure is theirs alone", async () => {
   expect(statesOf(rig, "b").at(-1)).toBe("TASK_KILLED");
 });
 
-test("a pod and what runs in it live on over a restart of the agent", async () => {
+test("keeps a pod and its tasks running across an agent restart", async () => {
   const { rig } = await rigWith(commandTask("a", "run"), commandTask("b", "run"));
   await acknowledgeAll(rig);
   const agent = await rig.startAgent();
@@ -163,7 +163,7 @@ test("a pod and what runs in it live on over a restart of the agent", async () =
   expect(agent.status()).toMatchObject({ containers: 0, tasks: [] });
 });
 
-test("the order to end the executor ends all of its tasks, each within its own grace", async () => {
+test("kills all tasks on executor shutdown, each within its own grace period", async () => {
   const stubborn = commandTask("a", "stubborn", { kill_policy: { grace_period: seconds(1) } });
   const { rig, agent } = await rigWith(stubborn, commandTask("b", "run"));
   await acknowledgeAll(rig);
@@ -173,7 +173,7 @@ test("the order to end the executor ends all of its tasks, each within its own g
   expect(agent.status().containers).toBe(0);
 });
 
-test("one task that cannot be had refuses the whole group", async () => {
+test("rejects the whole group if one task is invalid", async () => {
   const odd = commandTask("b", "run", { container: { type: "MESOS", mesos: { image: { type: "APPC" } } } });
   const { rig } = await rigWith(commandTask("a", "run"), odd);
   expect(rig.machine.running()).toEqual([]);
@@ -187,7 +187,7 @@ test("one task that cannot be had refuses the whole group", async () => {
   }
 });
 
-test("a group for an executor that has ended is dropped: a new one is not accounted for", async () => {
+test("drops a group for a terminated executor, because a new executor has no resources allocated", async () => {
   const { rig } = await rigWith(commandTask("a", "exit:0:50"));
   await acknowledgeAll(rig, 500);
   rig.master.send({ ...group(commandTask("b", "run")), joinsExecutor: true });
@@ -197,14 +197,14 @@ test("a group for an executor that has ended is dropped: a new one is not accoun
   ]);
 });
 
-test("a group that is said again is left alone", async () => {
+test("ignores a duplicate group", async () => {
   const { rig } = await rigWith(commandTask("a", "run"));
   rig.master.send(group(commandTask("a", "run")));
   await rig.clock.advance(100);
   expect(rig.machine.launched).toHaveLength(1);
 });
 
-test("a group without tasks breaks the connection", async () => {
+test("closes the connection on an empty group", async () => {
   const { rig } = await rigWith();
   await rig.clock.advance(500);
   expect(rig.master.frames.filter(({ kind }) => kind === "register")).toHaveLength(2);

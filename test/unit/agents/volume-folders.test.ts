@@ -1,4 +1,4 @@
-// Volumes as folders of a real file system: whatever tasks have left in one goes with it, and nothing outside of it.
+// Volumes on a real file system: removal deletes everything inside a volume and nothing outside it.
 import { constants } from "node:fs";
 import {
   mkdir,
@@ -38,7 +38,7 @@ beforeEach(async () => {
 afterEach(() => rm(join(work, ".."), { recursive: true, force: true }));
 
 describe("a volume", () => {
-  test("is made with its parents; making it again leaves what is in it", async () => {
+  test("is created with its parents, and keeps its contents when created again", async () => {
     const volumes = folderVolumes(work);
     await volumes.make(PLACE);
     await writeFile(join(folder, "file"), "data");
@@ -48,25 +48,25 @@ describe("a volume", () => {
     expect(volumes.absolute("/mnt/disk/volumes/roles/r/v")).toBe("/mnt/disk/volumes/roles/r/v");
   });
 
-  test("is not made where something else is", async () => {
+  test("is not created over an existing file or symlink", async () => {
     const volumes = folderVolumes(work);
     await mkdir(join(folder, ".."), { recursive: true });
     await symlink(outside, folder);
-    await expect(volumes.make(PLACE)).rejects.toThrow("cannot make the persistent volume");
+    await expect(volumes.make(PLACE)).rejects.toThrow("cannot create the persistent volume");
     await volumes.remove(PLACE);
     expect(await readdir(outside)).toEqual(["file"]);
     await writeFile(folder, "");
-    await expect(volumes.make(PLACE)).rejects.toThrow("cannot make the persistent volume");
+    await expect(volumes.make(PLACE)).rejects.toThrow("cannot create the persistent volume");
   });
 
-  test("may lie below a link that the operator has laid", async () => {
+  test("may be below a symlink that the operator created", async () => {
     await symlink(outside, join(work, "..", "disk"));
     const place = { path: join(work, "..", "disk", "volumes/roles/r/v"), mounted: false };
     await folderVolumes(work).make(place);
     expect((await stat(join(outside, "volumes/roles/r/v"))).isDirectory()).toBe(true);
   });
 
-  test("is removed with all that is in it; removing it again is no error", async () => {
+  test("is removed with its contents, idempotently", async () => {
     const volumes = folderVolumes(work);
     await volumes.make(PLACE);
     await mkdir(join(folder, "a/b/c"), { recursive: true });
@@ -76,7 +76,7 @@ describe("a volume", () => {
     expect(await readdir(join(folder, ".."))).toEqual([]);
   });
 
-  test("takes no file with it to which a link leads, wherever the link is", async () => {
+  test("is removed without following any symlink", async () => {
     const volumes = folderVolumes(work);
     await volumes.make(PLACE);
     await mkdir(join(folder, "deep/er"), { recursive: true });
@@ -87,7 +87,7 @@ describe("a volume", () => {
     expect(await readdir(join(folder, ".."))).toEqual([]);
   });
 
-  test("is removed although its tree is deeper than a path may be long", async () => {
+  test("is removed even if its tree is deeper than the maximum path length", async () => {
     const volumes = folderVolumes(work);
     await volumes.make(PLACE);
     await makeDeep(folder, 60);
@@ -95,7 +95,7 @@ describe("a volume", () => {
     expect(await readdir(join(folder, ".."))).toEqual([]);
   });
 
-  test("is removed although names in it are no texts, or those that the removal itself uses", async () => {
+  test("is removed even if it contains invalid UTF-8 names or the names that the removal uses", async () => {
     const volumes = folderVolumes(work);
     await volumes.make(PLACE);
     const strange = Buffer.concat([Buffer.from(`${folder}/`), Buffer.from([0xff, 0xfe, 0x80])]);
@@ -108,7 +108,7 @@ describe("a volume", () => {
     expect(await readdir(join(folder, ".."))).toEqual([]);
   });
 
-  test("that is a disk of its own is neither made nor emptied where no disk is mounted", async () => {
+  test("on a MOUNT disk is neither created nor emptied if the disk is not mounted", async () => {
     const volumes = folderVolumes(work);
     const place = { path: outside, mounted: true };
     await expect(volumes.make(place)).rejects.toThrow("no disk is mounted there");
@@ -117,7 +117,7 @@ describe("a volume", () => {
   });
 });
 
-describe("links for a task", () => {
+describe("a task's volume symlinks", () => {
   const mount = (target: string, more: Partial<VolumeMount> = {}): VolumeMount => ({
     source: outside,
     mounted: false,
@@ -127,13 +127,13 @@ describe("links for a task", () => {
     ...more,
   });
 
-  test("are in the sandbox, below folders if need be", async () => {
+  test("are created in the sandbox, with parent directories if needed", async () => {
     await mkdir(work);
     await linkVolumes(work, [mount("data"), mount("a/b/data")], undefined);
     for (const path of ["data", "a/b/data"]) expect(await readlink(join(work, path))).toBe(outside);
   });
 
-  test("are not laid through a link, nor over something that is there", async () => {
+  test("are not created through a symlink or over an existing entry", async () => {
     await mkdir(work);
     await symlink(outside, join(work, "a"));
     await writeFile(join(work, "data"), "mine");
@@ -146,7 +146,7 @@ describe("links for a task", () => {
     expect(await readFile(join(work, "data"), "utf8")).toBe("mine");
   });
 
-  test("need a volume that is there, and a disk that is mounted", async () => {
+  test("require an existing volume and a mounted disk", async () => {
     const missing = mount("data", { source: join(outside, "no") });
     await expect(prepareVolumes([missing], undefined)).rejects.toMatchObject({ code: "volume-unavailable" });
     const unmounted = mount("data", { mounted: true });
@@ -155,7 +155,7 @@ describe("links for a task", () => {
   });
 });
 
-test("mount points are read as the kernel writes them", () => {
+test("parses mount points in the kernel's format", () => {
   const text = [
     "22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw",
     "36 22 8:17 / /mnt/a\\040disk rw - xfs /dev/sdb1 rw",
@@ -164,7 +164,7 @@ test("mount points are read as the kernel writes them", () => {
   expect([...mountPoints(text)]).toEqual(expect.arrayContaining(["/", "/mnt/a disk"]));
 });
 
-/** Each level has a name of the greatest length, and a file. */
+/** Each level has a name of maximum length and contains a file. */
 async function makeDeep(path: string, levels: number): Promise<void> {
   const name = "d".repeat(200);
   let above = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);

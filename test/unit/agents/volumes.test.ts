@@ -1,5 +1,5 @@
-// Persistent volumes: made before tasks see them, destroyed when nothing uses them any more, whatever crashes in
-// between; and nothing that names one leads anywhere else.
+// Persistent volumes are created before tasks use them and destroyed only when unused, across any crash. No role or id
+// can escape the volumes directory.
 
 import { describe, expect, test } from "vitest";
 import type { Agent } from "../../../src/agents/agent-types.ts";
@@ -17,7 +17,7 @@ function volume(id: string, since = 1, source: AgentVolume["source"] = null): Ag
   return { role: "dev", id, since, source };
 }
 
-/** More than any `since` here. */
+/** Greater than any `since` in these tests. */
 const AS_OF = 1_000;
 
 function volumesFrame(...volumes: readonly AgentVolume[]): ToAgent {
@@ -44,7 +44,7 @@ async function tell(rig: Rig, ...volumes: readonly AgentVolume[]): Promise<void>
   await rig.clock.advance(20);
 }
 
-/** Of all containers, in the order of their launches. */
+/** Returns the volume mounts of all containers, in launch order. */
 function mountsOf(rig: Rig): readonly VolumeMount[] {
   return [...rig.machine.containers.values()].flatMap(({ spec }) => spec.volumes ?? []);
 }
@@ -55,7 +55,7 @@ async function started(options: RigOptions = {}): Promise<Rig> {
   return rig;
 }
 
-test("a volume is made, stays when its task has ended, and goes when the cluster does not name it any more", async () => {
+test("creates a volume, keeps it after its task terminates, and removes it when the master no longer lists it", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   expect([...rig.volumes.folders.keys()]).toEqual([PATH]);
@@ -68,7 +68,7 @@ test("a volume is made, stays when its task has ended, and goes when the cluster
   expect(rig.volumes.folders.size).toBe(0);
 });
 
-test("the container is told where it is, under which path and whether it may write", async () => {
+test("passes the volume's source, target and mode to the container", async () => {
   const rig = await started();
   await tell(rig, volume("v1"), volume("v2", 2));
   await rig.run(running("t", "run", use("v1", "./a//b/"), use("v2", "logs", "RO")));
@@ -84,7 +84,7 @@ test("the container is told where it is, under which path and whether it may wri
   ]);
 });
 
-test("a folder of the sandbox that is shown elsewhere may be one, or in one", async () => {
+test("resolves a sandbox mount that is, or lies within, a volume", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   const volumes = [
@@ -102,7 +102,7 @@ test("a folder of the sandbox that is shown elsewhere may be one, or in one", as
   ]);
 });
 
-test("a volume in use is not given to another user", async () => {
+test("does not change the owner of a volume in use", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   await rig.run(running("t1", "run", use("v1")));
@@ -110,7 +110,7 @@ test("a volume in use is not given to another user", async () => {
   expect(mountsOf(rig).map(({ owned }) => owned)).toEqual([true, false]);
 });
 
-test("a task whose volume the agent does not know is dropped, in Mesos' words", async () => {
+test("drops a task with an unknown volume, with Mesos' message", async () => {
   const rig = await started();
   await rig.run(running("t", "run", use("v1")));
   expect(rig.master.statuses("t").at(-1)).toMatchObject({
@@ -120,7 +120,7 @@ test("a task whose volume the agent does not know is dropped, in Mesos' words", 
   });
 });
 
-test("what has no size shows nobody a volume: Mesos leaves it out, and nobody has counted it", async () => {
+test("does not mount a volume of size zero, which Mesos ignores and does not account for", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   const parts = [{ scalar: { value: 0 } }, { scalar: { value: 0.0004 } }, {}];
@@ -132,7 +132,7 @@ test("what has no size shows nobody a volume: Mesos leaves it out, and nobody ha
   expect(mountsOf(rig)).toEqual([]);
 });
 
-test("a task waits until its volume is made, and fails with the reason if it cannot be", async () => {
+test("delays a task until its volume is created, and fails it with the reason if creation fails", async () => {
   const rig = await started();
   rig.volumes.fault = "ENOSPC: no space left on device";
   await tell(rig, volume("v1"));
@@ -147,7 +147,7 @@ test("a task waits until its volume is made, and fails with the reason if it can
   expect(rig.master.states("t2")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
 });
 
-test("a volume that is destroyed while it is made is removed after that, once", async () => {
+test("removes a volume once, after creation, if it is destroyed while being created", async () => {
   const rig = await started();
   let release: () => void = () => undefined;
   rig.volumes.isFree = new Promise((resolve) => {
@@ -161,7 +161,7 @@ test("a volume that is destroyed while it is made is removed after that, once", 
   expect(rig.volumes.done).toEqual([`make ${PATH}`, `remove ${PATH}`]);
 });
 
-test("a volume that could not be removed is removed later", async () => {
+test("retries a failed removal", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   rig.volumes.fault = "EBUSY";
@@ -172,7 +172,7 @@ test("a volume that could not be removed is removed later", async () => {
   expect(rig.volumes.folders.size).toBe(0);
 });
 
-test("data go when the last container that uses them has ended, also of a framework that is no more", async () => {
+test("removes the data after the last container that uses it exits, also for a removed framework", async () => {
   const rig = await started();
   await tell(rig, volume("v1"));
   await rig.run(running("t1", "stubborn", use("v1")));
@@ -186,7 +186,7 @@ test("data go when the last container that uses them has ended, also of a framew
   expect(rig.volumes.folders.size).toBe(0);
 });
 
-test("a new volume of the same id gets nothing of the old one, and no task before that is gone", async () => {
+test("removes the old data before a task can use a new volume with the same id", async () => {
   const rig = await started();
   await tell(rig, volume("v1", 1));
   rig.volumes.write(PATH, "old");
@@ -201,7 +201,7 @@ test("a new volume of the same id gets nothing of the old one, and no task befor
   expect(rig.volumes.folders.get(PATH)).toEqual([]);
 });
 
-test("a task that is killed while it waits for its volume never starts", async () => {
+test("never starts a task that is killed while waiting for its volume", async () => {
   const rig = await started();
   await tell(rig, volume("v1", 1));
   await rig.run(running("old", "undying:0", use("v1")));
@@ -212,7 +212,7 @@ test("a task that is killed while it waits for its volume never starts", async (
   expect(rig.master.states("t")).toEqual(["TASK_KILLED"]);
 });
 
-test("a volume that was destroyed and one that was made while the agent was away: it catches up", async () => {
+test("catches up with volumes that were destroyed or created while the agent was down", async () => {
   const rig = await started();
   await tell(rig, volume("v1"), volume("v2", 2));
   rig.kill();
@@ -225,7 +225,7 @@ test("a volume that was destroyed and one that was made while the agent was away
   expect([...rig.volumes.folders.keys()].sort()).toEqual(["volumes/roles/dev/v2", "volumes/roles/dev/v3"]);
 });
 
-test("a cluster that does not know the agent's volumes destroys none, and gets nothing that was in them", async () => {
+test("neither destroys nor exposes volumes that a new cluster does not know", async () => {
   const rig = await started();
   await tell(rig, volume("v1"), volume("v2", 2));
   rig.volumes.write(PATH, "precious");
@@ -239,7 +239,7 @@ test("a cluster that does not know the agent's volumes destroys none, and gets n
   expect(rig.volumes.folders.get(PATH)).toEqual([]);
 });
 
-test("a cluster that the agent comes back to finds its volumes as they were, and has those destroyed that it has given up", async () => {
+test("restores the volumes on returning to their cluster, and destroys those that it no longer lists", async () => {
   const rig = await started();
   await tell(rig, volume("v1"), volume("v2", 2));
   rig.volumes.write(PATH, "precious");
@@ -251,7 +251,7 @@ test("a cluster that the agent comes back to finds its volumes as they were, and
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
 });
 
-describe("a cluster that was recovered from an older state", () => {
+describe("a cluster restored from an older state", () => {
   const asOf = (count: number, ...volumes: readonly AgentVolume[]): ToAgent => ({
     kind: "volumes",
     registration: REGISTRATION,
@@ -260,7 +260,7 @@ describe("a cluster that was recovered from an older state", () => {
   });
   const OTHER = "volumes/roles/dev/v2";
 
-  test("does not destroy what was made after that, now or later", async () => {
+  test("never destroys volumes created after that state", async () => {
     const rig = await started();
     await tell(rig, volume("v1"), volume("v2", 20));
     rig.volumes.write(OTHER, "precious");
@@ -272,7 +272,7 @@ describe("a cluster that was recovered from an older state", () => {
     expect([...rig.volumes.folders.keys()]).toEqual([OTHER]);
   });
 
-  test("has what was made anew since then under its old id", async () => {
+  test("adopts a volume that was recreated with the same id since then", async () => {
     const rig = await started();
     await tell(rig, volume("v1", 20));
     rig.volumes.write(PATH, "precious");
@@ -284,7 +284,7 @@ describe("a cluster that was recovered from an older state", () => {
   });
 });
 
-test("an agent that leaves the cluster for good destroys none", async () => {
+test("keeps the volumes when the agent unregisters permanently", async () => {
   const rig = new Rig();
   const agent = await rig.startAgent();
   await tell(rig, volume("v1"));
@@ -299,13 +299,13 @@ test("an agent that leaves the cluster for good destroys none", async () => {
   expect(rig.volumes.folders.get(PATH)).toEqual(["precious"]);
 });
 
-test("an agent says that it takes volumes", async () => {
+test("advertises volume support in its registration", async () => {
   const rig = await started();
   const register = rig.master.frames.find((frame): frame is RegisterAgent => frame.kind === "register");
   expect(register?.takesVolumes).toBe(true);
 });
 
-describe("where volumes are", () => {
+describe("volume locations", () => {
   const disks: readonly Resource[] = [
     { name: "disk", type: "SCALAR", disk: { source: { type: "PATH", path: { root: "/mnt/fast" } } } },
     { name: "disk", type: "SCALAR", disk: { source: { type: "MOUNT", mount: { root: "/mnt/whole" } } } },
@@ -315,7 +315,7 @@ describe("where volumes are", () => {
     return found.ok ? found.value : null;
   };
 
-  test("in the work folder, below a PATH root, or a MOUNT root itself", () => {
+  test("are in the work directory, below a PATH root, or at a MOUNT root", () => {
     expect(path(null)).toEqual({ path: "volumes/roles/eng ads/v", mounted: false });
     expect(path({ type: "PATH", root: "/mnt/fast" })).toEqual({
       path: "/mnt/fast/volumes/roles/eng ads/v",
@@ -324,7 +324,7 @@ describe("where volumes are", () => {
     expect(path({ type: "MOUNT", root: "/mnt/whole" })).toEqual({ path: "/mnt/whole", mounted: true });
   });
 
-  test("not on disks that are not the agent's, nor where names would lead elsewhere", () => {
+  test("are rejected for unknown disks and unsafe names", () => {
     expect(path({ type: "PATH", root: "/etc" })).toBeNull();
     expect(path({ type: "MOUNT", root: "/mnt/fast" })).toBeNull();
     expect(path({ type: "RAW", root: "" })).toBeNull();
@@ -334,7 +334,7 @@ describe("where volumes are", () => {
     for (const bad of ["", "..", "a/../b", "a//b", "/a", "a b"]) expect(path(null, bad)).toBeNull();
   });
 
-  test("no text leads out of the folder of volumes", () => {
+  test("never escape the volumes directory", () => {
     const part = fc.constantFrom("..", ".", "", "/", "a", "b c", "\0", "\\", "…");
     const text = fc.oneof(
       fc.string(),
@@ -352,7 +352,7 @@ describe("where volumes are", () => {
     );
   });
 
-  test("two volumes are never at one place", () => {
+  test("differ for different volumes", () => {
     const name = fc.stringMatching(/^[a-z/ ]{1,6}$/);
     fc.assert(
       fc.property(name, name, name, name, (roleA, idA, roleB, idB) => {
@@ -378,15 +378,15 @@ describe("container paths", () => {
     expect(fault(false, "/data")).toContain("needs an image");
   });
 
-  test("stay in the container and out of each other's way", () => {
+  test("must stay inside the container and not overlap", () => {
     for (const bad of ["", ".", "./", "..", "../x", "a/../../x", "a\0", "/", "/.."]) {
-      expect(fault(true, bad)).toContain("no path within the container");
+      expect(fault(true, bad)).toContain("not a path within the container");
     }
-    expect(fault(false, "a", "a/b")).toContain("in the way");
-    expect(fault(false, "a", "./a/")).toContain("in the way");
+    expect(fault(false, "a", "a/b")).toContain("conflicts with another volume");
+    expect(fault(false, "a", "./a/")).toContain("conflicts with another volume");
   });
 
-  test("a task with a bad one is in error, and nothing is run", async () => {
+  test("that are invalid result in TASK_ERROR without a launch", async () => {
     const rig = await started();
     await tell(rig, volume("v1"));
     await rig.run(running("t", "run", use("v1", "../x")));
@@ -398,17 +398,17 @@ describe("container paths", () => {
   });
 });
 
-describe("a crash at any operation of the disk or of the volumes", () => {
+describe("a crash at any disk or volume operation", () => {
   const step = fc.array(fc.subarray<string>(["a", "b", "c"]), { minLength: 1, maxLength: 6 });
   const plan = fc.record({
     steps: step,
-    /** Of the volumes that stay from one step to the next, these are other ones of the same id. */
+    /** The volumes that are destroyed and recreated with the same id in this step. */
     renewed: fc.subarray<string>(["a", "b", "c"]),
     crashes: fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 5 }),
     kept: fc.double({ min: 0, max: 1, noNaN: true }),
   });
 
-  test("in the end there are the volumes that the cluster names, with all of their own data and no others", async () => {
+  test("converges to the volumes that the master lists, each with exactly its own data", async () => {
     await fc.assert(
       fc.asyncProperty(plan, async ({ steps, renewed, crashes, kept }) => {
         const rig = new Rig();
@@ -441,7 +441,7 @@ describe("a crash at any operation of the disk or of the volumes", () => {
     readonly rig: Rig;
     agent: Agent | null;
     current: readonly AgentVolume[];
-    /** Every mark that was ever written. */
+    /** Every marker file that was ever written. */
     readonly written: Set<string>;
   }
 
@@ -450,7 +450,7 @@ describe("a crash at any operation of the disk or of the volumes", () => {
     void world.agent.start();
   }
 
-  /** What a task of each volume would write that the agent lets run. */
+  /** Writes a marker file to each ready volume, as a task would. */
   function writeWhereReady({ rig, agent, written }: World): void {
     for (const { path, phase, since } of agent?.status().volumes ?? []) {
       const mark = `${path} ${since}`;

@@ -20,7 +20,7 @@ const refusals = (more: Partial<TaskInfo>) => unsupportedBy(commandTask("t", "tr
 test.each([
   ["label", "a=b"],
   ["log-driver", "json-file"],
-])("%s is a note for docker", (key, value) => {
+])("accepts and ignores the Docker parameter %s", (key, value) => {
   expect(wishes(docker(key, value))).toMatchObject({ faults: [], mounts: [], linux: {}, environment: {} });
 });
 
@@ -35,14 +35,14 @@ test.each([
   ["device", "fuse", "/dev/fuse"],
   ["security-opt", "seccomp=/etc/profile.json", "a profile of the agent"],
   ["privileged", "maybe", "true or false"],
-])("the parameter %s=%s is refused by its name", (key, value, words) => {
+])("rejects the parameter %s=%s by name", (key, value, words) => {
   const [refusal = "", ...others] = refusals({ container: docker(key, value) });
   expect(others).toEqual([]);
   expect(refusal).toContain(`"${key}"`);
   expect(refusal).toContain(words);
 });
 
-test("every way to write a volume gives the same mount", () => {
+test("parses every volume syntax to the same mount", () => {
   const mount = { kind: "host", source: "/data", target: "/srv", readOnly: true };
   const container = docker("volume", "/data:/srv/:ro,z");
   expect(wishes(container).mounts).toMatchObject([mount]);
@@ -51,7 +51,7 @@ test("every way to write a volume gives the same mount", () => {
   expect(wishes({ type: "MESOS", volumes }).mounts).toMatchObject([mount]);
 });
 
-test("volumes that cannot be are refused with their container_path", () => {
+test("rejects invalid volumes and names their container_path", () => {
   const image = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "app" } } } } as const;
   const of = (volume: object) => {
     const volumes = [{ container_path: "/v", mode: "RW", ...volume } as const];
@@ -71,7 +71,7 @@ test("volumes that cannot be are refused with their container_path", () => {
   expect(of({})).toContain("exactly one");
 });
 
-test("of a Docker configuration that comes with an image only the logins count", () => {
+test("uses only the credentials from an image's Docker config", () => {
   const of = (text: string) => {
     const config = { type: "VALUE", value: { data: Buffer.from(text) } } as const;
     return wishes({ type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "app", config } } } });
@@ -81,7 +81,7 @@ test("of a Docker configuration that comes with an image only the logins count",
   expect(of("/etc/passwd")).toMatchObject({ faults: [expect.stringContaining("no JSON")] });
 });
 
-test("a plain process gets what it can have and hears what it cannot", () => {
+test("applies the options that a plain process supports and reports the others", () => {
   const container = (more: Partial<ContainerInfo>) => ({ container: { type: "MESOS", ...more } as const });
   const volume = { container_path: "data", host_path: "/data", mode: "RW" } as const;
   expect(refusals(container({ volumes: [volume] }))).toEqual([]);
@@ -94,7 +94,7 @@ test("a plain process gets what it can have and hears what it cannot", () => {
   expect(refusals({ command: {} }).join()).toContain("a command without value");
 });
 
-test("capabilities as docker changes them", () => {
+test("adds and drops capabilities as Docker does", () => {
   const changed = (added: string[], dropped: string[]) => changedCapabilities(added, dropped)?.bounding;
   expect(changed([], [])).toBeUndefined();
   expect(changed(["CAP_NET_ADMIN"], ["ALL"])).toEqual(["CAP_NET_ADMIN"]);
@@ -105,7 +105,7 @@ test("capabilities as docker changes them", () => {
   expect(changed([], ["CAP_CHOWN"])).not.toContain("CAP_CHOWN");
 });
 
-test("all capabilities are those that the agent can give", () => {
+test("limits \"all\" capabilities to the agent's bounding set", () => {
   const status = "CapEff:\t0000000000000000\nCapBnd:\t0000000000001021\n";
   const all = ["CAP_CHOWN", "CAP_KILL", "CAP_NET_ADMIN"];
   expect(withAllCapabilities({ privileged: true }, status).capabilities?.bounding).toEqual(all);
@@ -123,11 +123,11 @@ test.each([
   ["10", 10],
   ["-1", undefined],
   ["1x", undefined],
-])("readBytes(%s)", (text, bytes) => {
+])("parses the size %s", (text, bytes) => {
   expect(readBytes(text)).toBe(bytes);
 });
 
-test("docker's tty gives a terminal, and interactive needs one", () => {
+test("allocates a terminal for Docker's tty, which interactive requires", () => {
   const both = (value: string) => ({
     type: "DOCKER" as const,
     docker: {
@@ -144,7 +144,7 @@ test("docker's tty gives a terminal, and interactive needs one", () => {
   expect(terminalOf(both("false"))).toBeNull();
 });
 
-test("a container in another one is refused its parent's process ids, and does not get the machine's", () => {
+test("rejects sharing a parent's PID namespace rather than sharing the host's", () => {
   const container = {
     type: "MESOS",
     linux_info: { share_pid_namespace: true },
@@ -152,5 +152,5 @@ test("a container in another one is refused its parent's process ids, and does n
   } as const;
   const task = commandTask("t", "true", { container });
   expect(unsupportedBy(task, "containerd")).toEqual([]);
-  expect(unsupportedBy(task, "containerd", {})).toEqual(["the process ids of a parent"]);
+  expect(unsupportedBy(task, "containerd", {})).toEqual(["sharing the parent's PID namespace"]);
 });

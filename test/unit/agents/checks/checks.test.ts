@@ -1,4 +1,4 @@
-// Checks of tasks that the agent runs itself, as frameworks see them.
+// The checks that the agent runs, as frameworks observe them.
 import { expect, test } from "vitest";
 import type { CheckInfo, HealthCheck, TaskInfo } from "../../../../src/contract/types.ts";
 import {
@@ -25,7 +25,7 @@ async function rigWith(more: Partial<TaskInfo>, script = "run") {
   return { rig, agent };
 }
 
-/** What is told beside the plain states, each update once. */
+/** Summarizes the check-related updates, without duplicates. */
 function told(rig: Rig, taskId = "a"): readonly string[] {
   const updates = new Map(rig.master.statuses(taskId).map((status) => [String(status.uuid), status]));
   return [...updates.values()].map(({ state, healthy, reason }) => {
@@ -35,13 +35,13 @@ function told(rig: Rig, taskId = "a"): readonly string[] {
   });
 }
 
-test("a healthy task is told once", async () => {
+test("reports a healthy task once", async () => {
   const { rig } = await rigWith({ health_check: { ...http, ...every(10) } });
   await rig.clock.advance(60_000);
   expect(told(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+"]);
 });
 
-test("a task that fails three checks in a row is killed, and each failure is told", async () => {
+test("reports each failure and kills the task after three in a row", async () => {
   const { rig } = await rigWith({ health_check: { ...http, ...every(10) } });
   await rig.clock.advance(5_000);
   rig.probe = async () => 500;
@@ -58,7 +58,7 @@ test("a task that fails three checks in a row is killed, and each failure is tol
   expect(rig.master.statuses("a").at(-2)?.message).toBe("Health check failed (3 of 3): HTTP status 500");
 });
 
-test("failures in the grace period are not told", async () => {
+test("does not report failures in the grace period", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.probe = async () => {
@@ -75,7 +75,7 @@ test("failures in the grace period are not told", async () => {
   expect(told(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGH-"]);
 });
 
-test("a command is run in the task's container, and killed when it takes too long", async () => {
+test("runs a command check in the task's container and kills it on timeout", async () => {
   const { rig, agent } = await rigWith({
     health_check: { ...command("run"), ...every(10), timeout_seconds: 5, consecutive_failures: 2 },
   });
@@ -94,7 +94,7 @@ test("a command is run in the task's container, and killed when it takes too lon
   expect(told(rig).slice(2)).toEqual(["RUNNINGH-", "RUNNINGH-", "KILLED-"]);
 });
 
-test("a program that is not there is a failure; a runtime that is away is none", async () => {
+test("counts a missing program as a failure, but not an unavailable runtime", async () => {
   const failing = (code: string) => ({ health_check: { ...command(`fail:${code}`), ...every(10) } });
   const { rig } = await rigWith(failing("command-not-found"));
   await rig.clock.advance(5_000);
@@ -104,7 +104,7 @@ test("a program that is not there is a failure; a runtime that is away is none",
   expect(told(rig, "b")).toEqual(["STARTING", "RUNNING"]);
 });
 
-test("a generic check is told when its result changes, with what is known of the health", async () => {
+test("reports a general check when its result changes, with the current health", async () => {
   const check: CheckInfo = { type: "HTTP", http: { port: 80 }, delay_seconds: 1, interval_seconds: 1 };
   const { rig } = await rigWith({ check, health_check: { ...command("exit:0"), ...every(60) } });
   const last = () => rig.master.statuses("a").at(-1);
@@ -126,7 +126,7 @@ test("a generic check is told when its result changes, with what is known of the
   expect(told(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGC+", "RUNNINGC+", "RUNNINGC+"]);
 });
 
-test("nothing is told of a task that is being killed", async () => {
+test("reports no results for a task that is being killed", async () => {
   const { rig } = await rigWith({ health_check: { ...http, ...every(1) } }, "stubborn");
   await rig.clock.advance(100);
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "a" });
@@ -136,7 +136,7 @@ test("nothing is told of a task that is being killed", async () => {
   expect(told(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+", "KILLED"]);
 });
 
-test("after a restart of the agent checks go on: nothing is told twice, and its absence counts for nothing", async () => {
+test("resumes checks after an agent restart, without duplicate reports or failures for the downtime", async () => {
   const check: CheckInfo = { type: "TCP", tcp: { port: 80 }, delay_seconds: 0, interval_seconds: 10 };
   const { rig } = await rigWith({ check, health_check: { ...http, ...every(10) } });
   await rig.clock.advance(5_000);
@@ -152,7 +152,7 @@ test("after a restart of the agent checks go on: nothing is told twice, and its 
   expect([...told(rig).slice(before.length)].sort()).toEqual(["RUNNINGC-", "RUNNINGH-"]);
 });
 
-test("a check that a dying agent had begun leaves nothing behind", async () => {
+test("cleans up a check that was running when the agent crashed", async () => {
   const { rig } = await rigWith({ health_check: { ...command("run"), ...every(60) } });
   await rig.clock.advance(100);
   expect(rig.machine.running()).toHaveLength(2);
@@ -162,7 +162,7 @@ test("a check that a dying agent had begun leaves nothing behind", async () => {
   expect(agent.status().containers).toBe(1);
 });
 
-test("a task is asked in its own network: at its address there, or from within", async () => {
+test("probes a task with its own network at its address, or from inside the namespace", async () => {
   const asked: string[] = [];
   const rig = new Rig();
   await rig.startAgent();
@@ -189,7 +189,7 @@ test("a task is asked in its own network: at its address there, or from within",
   expect(told(rig, "d").at(-1)).toBe("RUNNINGH+");
 });
 
-test("tasks in pods are checked, and one that fails takes its group with it", async () => {
+test("checks tasks in pods and kills the group of an unhealthy task", async () => {
   const { command: _none, ...pod } = executorInfo("pod", { type: "DEFAULT" });
   const rig = new Rig();
   await rig.startAgent();
@@ -201,7 +201,7 @@ test("tasks in pods are checked, and one that fails takes its group with it", as
   expect(told(rig, "b").at(-1)).toBe("KILLED");
 });
 
-test("a custom executor checks its tasks itself", async () => {
+test("leaves checks to a custom executor", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const frame = runInExecutor("a", executorInfo("e"));
@@ -225,13 +225,13 @@ test.each<readonly [string, Partial<TaskInfo>]>([
     "health check: Unsupported HTTP health check scheme: 'ftp'",
     { health_check: { type: "HTTP", http: { port: 80, scheme: "ftp" } } },
   ],
-  ["health check: there is no port 70000", { health_check: { type: "TCP", tcp: { port: 70_000 } } }],
+  ["health check: invalid port 70000", { health_check: { type: "TCP", tcp: { port: 70_000 } } }],
   ["check: Expecting 'delay_seconds' to be non-negative", { check: { type: "TCP", delay_seconds: -1 } }],
   [
     "check: Expecting 'interval_seconds' to be non-negative",
     { check: { type: "TCP", interval_seconds: Number.NaN } },
   ],
-])("is refused: %s", async (fault, more) => {
+])("rejects an invalid check: %s", async (fault, more) => {
   const { rig } = await rigWith(more);
   expect(rig.master.statuses("a")[0]).toMatchObject({
     state: "TASK_ERROR",

@@ -1,4 +1,4 @@
-// The machine of health checks beside a reference that looks at the whole history each time.
+// Compares the health state machine with a reference model that evaluates the whole history each time.
 
 import { expect, test } from "vitest";
 import { type Health, judge } from "../../../../src/agents/checks/health.ts";
@@ -23,7 +23,7 @@ const checks = fc
     });
   });
 
-/** Those that count: a failure in the grace period does not, unless there was a success before it. */
+/** Drops the failures in the grace period that precede the first success. */
 function counted(history: readonly Check[], graceMs: number): readonly Check[] {
   const firstWell = history.findIndex(({ isWell }) => isWell);
   return history.filter(({ isWell, atMs }, at) => {
@@ -32,7 +32,7 @@ function counted(history: readonly Check[], graceMs: number): readonly Check[] {
   });
 }
 
-test("each failure that counts is told, and each turn to health; so many failures in a row end the task", () => {
+test("reports each counted failure and each recovery, and kills the task after too many consecutive failures", () => {
   fc.assert(
     fc.property(terms, checks, (given, history) => {
       let health: Health = { failures: 0 };

@@ -1,4 +1,4 @@
-// The questions of HTTP and TCP checks, to servers of the test's own.
+// HTTP and TCP probes against local test servers.
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
@@ -27,24 +27,24 @@ async function ask(answer: string, path = "/", signal = patient): Promise<{ stat
   return { status: outcome.kind === "http" ? outcome.statusCode : 0, line };
 }
 
-test("HTTP: the status counts, also that of a redirect and of a sloppy server", async () => {
+test("HTTP: reports the status code, also for a redirect and a malformed response", async () => {
   expect(await ask("HTTP/1.1 503 No\r\nContent-Length: 2\r\n\r\nno")).toMatchObject({ status: 503 });
   const elsewhere = "HTTP/1.1 302 Found\r\nLocation: /else\r\nContent-Length: 0\r\n\r\n";
   expect(await ask(elsewhere)).toMatchObject({ status: 302 });
   expect(await ask("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\n")).toMatchObject({ status: 200 });
 });
 
-test("HTTP: the path is the task's own, whatever it looks like", async () => {
+test("HTTP: sends any path to the task's own server", async () => {
   const { line } = await ask("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "//else.where/ä b?c#d");
   expect(line).toBe("GET //else.where/%C3%A4%20b?c HTTP/1.1");
 });
 
-test("HTTP: no answer, or half of one, is none", async () => {
+test("HTTP: fails on a missing or truncated response", async () => {
   await expect(ask("")).rejects.toThrow();
   await expect(ask("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")).rejects.toThrow();
 });
 
-test("TCP: whether there is a connection", async () => {
+test("TCP: reports whether the connection succeeds", async () => {
   const { server, port } = await listen((socket) => socket.resume());
   expect(await networkProbes.ask({ kind: "tcp", host: HOST, port }, patient)).toMatchObject({
     succeeded: true,

@@ -1,4 +1,4 @@
-// Archives as nobody's tools make them: entries of any name, links to anywhere.
+// Builds archives that ordinary tools would not create, with arbitrary entry names and link targets.
 import { crc32 } from "node:zlib";
 import { Header } from "tar";
 
@@ -28,7 +28,7 @@ const UNIX = 3 << 8;
 const JANUARY_1980 = 0x21;
 const TYPES = { File: 0o100000, Directory: 0o040000, SymbolicLink: 0o120000 };
 
-/** Without compression. */
+/** Builds an uncompressed zip archive. */
 export function zipOf(entries: readonly Entry[]): Buffer {
   const bodies: Buffer[] = [];
   const directory: Buffer[] = [];

@@ -1,4 +1,4 @@
-// The fetcher against a web server on this machine: what is in the sandbox afterwards, and what is said if it cannot be.
+// The fetcher against a local web server: the resulting sandbox contents and the error messages.
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, writeFile } from "node:fs/promises";
@@ -18,13 +18,13 @@ let folder: string;
 let sandbox: string;
 let server: Server;
 let base: string;
-/** By path, without the query. */
+/** The server's responses by path, without the query. */
 let answers: Record<string, Answer>;
 let requests: IncomingMessage[];
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-fetcher-"));
-  // Other users than the tests' own read files from it.
+  // Other users read files from this directory.
   await chmod(folder, 0o755);
   sandbox = join(folder, "sandbox");
   await mkdir(sandbox);
@@ -65,15 +65,15 @@ const modeOf = async (name: string) => (await lstat(join(sandbox, name))).mode &
 async function failure(uri: string | CommandInfoURI, options: Partial<FetcherOptions> = {}): Promise<string> {
   const error: unknown = await fetchAll([uri], options).catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(Error);
-  // Nothing is left of it but what was said.
+  // A failed fetch leaves only the log.
   expect(await readdir(sandbox)).toEqual(["stderr"]);
   const { message } = error as Error;
   expect(await textOf("stderr")).toContain(message);
   return message;
 }
 
-describe("where files come from", () => {
-  test("a web server, by redirects, with the password for the server that it is for", async () => {
+describe("sources", () => {
+  test("follows redirects and sends credentials only to their own server", async () => {
     const other = base.replace("127.0.0.1", "localhost");
     answers = {
       "/a": (_, response) => response.writeHead(302, { location: "b" }).end(),
@@ -86,27 +86,27 @@ describe("where files come from", () => {
     expect(requests.map(({ headers }) => headers.authorization)).toEqual([basic, basic, undefined]);
   });
 
-  test("bytes stay as they are sent", async () => {
+  test("does not decode the response body", async () => {
     const packed = gzipSync("text");
     answers = { "/a": (_, response) => response.writeHead(200, { "content-encoding": "gzip" }).end(packed) };
     await fetchAll([`${base}/a`]);
     expect(await readFile(join(sandbox, "a"))).toEqual(packed);
   });
 
-  test("the proxy of the environment", async () => {
+  test("uses the proxy from the environment", async () => {
     answers = { "/a": "by proxy" };
     await fetchAll(["http://elsewhere.invalid/a"], { environment: { http_proxy: base } });
     expect(await textOf("a")).toBe("by proxy");
   });
 
-  test("a path on the agent, in each of its forms", async () => {
+  test("reads a local path in each of its forms", async () => {
     for (const name of ["a", "b", "c d%20?"]) await writeFile(join(folder, name), name);
     await fetchAll([`${folder}/a`, `file://${folder}/b`, `file://localhost${folder}/c d%20?`]);
     for (const name of ["a", "b", "c d%20?"]) expect(await textOf(name)).toBe(name);
   });
 
   test.runIf(process.getuid?.() === 0)(
-    "a task's user reads what is theirs to read, and gets all",
+    "reads with the task user's permissions and makes that user the owner",
     async () => {
       await writeFile(join(folder, "open"), "open");
       await writeFile(join(folder, "secret"), "secret", { mode: 0o600 });
@@ -122,11 +122,11 @@ describe("where files come from", () => {
   test.each([
     ["/none", "Error downloading resource, received HTTP return code 404"],
     ["/loop", "redirected more than 50 times"],
-    ["/to-file", 'redirected to the scheme "file"'],
+    ["/to-file", 'redirected to the unsupported scheme "file"'],
     ["/short", "aborted"],
-    ["/silent", "nothing has come for 0.2 s"],
-    ["/stuck", "nothing has come for 0.2 s"],
-    ["/", "it has no file name"],
+    ["/silent", "no data received for 0.2 s"],
+    ["/stuck", "no data received for 0.2 s"],
+    ["/", "the URI has no file name"],
   ])("%s fails: %s", async (path, said) => {
     answers = {
       "/loop": (_, response) => response.writeHead(301, { location: "/loop" }).end(),
@@ -145,14 +145,14 @@ describe("where files come from", () => {
   test.each([
     ["hdfs://name/a", 'the scheme "hdfs" is not supported'],
     ["a/b", "must be absolute"],
-    ["http://:x/a", "no valid URL"],
-    ["/dev/zero", "no regular file"],
+    ["http://:x/a", "not a valid URL"],
+    ["/dev/zero", "not a regular file"],
     ["/nowhere/at/all", "ENOENT"],
   ])("%s fails: %s", async (uri, said) => {
     expect(await failure(uri)).toContain(said);
   });
 
-  test("no secret of a URL is told", async () => {
+  test("redacts a URL's secrets from messages", async () => {
     const uri = `${base.replace("//", "//me:hidden1@")}/none?key=hidden2`;
     expect(await failure(uri)).toContain(`'${base}/none?…'`);
     answers = { "/a": "a" };
@@ -164,8 +164,8 @@ describe("where files come from", () => {
   });
 });
 
-describe("what becomes of a file", () => {
-  test("executable, and where output_file says", async () => {
+describe("output files", () => {
+  test("honors executable and output_file", async () => {
     answers = { "/run.zip": "#!/bin/sh" };
     const value = `${base}/run.zip`;
     await fetchAll([
@@ -194,7 +194,7 @@ describe("what becomes of a file", () => {
     ["zip", () => zipOf(entries)],
   ];
 
-  test.each(archives)("%s is extracted beside itself", async (ending, archive) => {
+  test.each(archives)("extracts %s beside the archive", async (ending, archive) => {
     answers = { [`/a.${ending}`]: archive() };
     await fetchAll([`${base}/a.${ending}`]);
     expect((await readdir(sandbox)).sort()).toEqual([`a.${ending}`, "d", "stderr", "top", "ünï"]);
@@ -204,13 +204,13 @@ describe("what becomes of a file", () => {
     expect(await textOf("d/link")).toBe("top");
   });
 
-  test("gz is one file", async () => {
+  test("decompresses a .gz to a single file", async () => {
     answers = { "/notes.txt.gz": gzipSync("notes") };
     await fetchAll([`${base}/notes.txt.gz`]);
     expect(await textOf("notes.txt")).toBe("notes");
   });
 
-  test("a broken archive is a failure", async () => {
+  test("fails on a corrupt archive", async () => {
     const whole = gzipSync(tarOf([{ path: "a", text: "a".repeat(100_000) }]));
     answers = {
       "/a.tgz": whole.subarray(0, whole.length / 2),
@@ -223,7 +223,7 @@ describe("what becomes of a file", () => {
   });
 });
 
-describe("nothing leaves the sandbox", () => {
+describe("sandbox confinement", () => {
   const evil: readonly (readonly [string, readonly Entry[]])[] = [
     ["../out", [{ path: "../out", text: "x" }]],
     ["a/../../out", [{ path: "a/../../out", text: "x" }]],
@@ -247,7 +247,7 @@ describe("nothing leaves the sandbox", () => {
     ],
   ];
 
-  test.each(evil)("an archive with %s is refused by name", async (name, entries) => {
+  test.each(evil)("rejects an archive with %s and names the entry", async (name, entries) => {
     const before = await readdir(folder);
     answers = { "/a.tar": tarOf([{ path: "good", text: "good" }, ...entries]), "/a.zip": zipOf(entries) };
     expect(await failure(`${base}/a.tar`)).toContain(name);
@@ -255,7 +255,7 @@ describe("nothing leaves the sandbox", () => {
     expect((await readdir(folder)).filter((each) => !before.includes(each) && each !== "cache")).toEqual([]);
   });
 
-  test("hard links to the outside and devices", async () => {
+  test("rejects devices and hard links that lead outside", async () => {
     answers = {
       "/a.tar": tarOf([{ path: "hard", type: "Link", target: "../../../etc/passwd" }]),
       "/b.tar": tarOf([{ path: "null", type: "CharacterDevice" }]),
@@ -271,7 +271,7 @@ describe("nothing leaves the sandbox", () => {
 });
 
 describe("limits", () => {
-  test("more than a task may have, also when it comes out of an archive", async () => {
+  test("enforces the per-task size limit, also on extracted files", async () => {
     answers = {
       "/a": "a".repeat(20_000),
       "/a.tgz": gzipSync(tarOf([{ path: "a", text: "a".repeat(20_000) }])),
@@ -280,7 +280,7 @@ describe("limits", () => {
     expect(await failure(`${base}/a.tgz`, { bytesMax: 10_000 })).toContain("may have 10000 bytes");
   });
 
-  test("the disk is not filled", async () => {
+  test("does not fill the disk", async () => {
     answers = { "/a": "a" };
     expect(await failure(`${base}/a`, { freeBytes: async () => 1_000_000 })).toContain("no space left");
   });
@@ -295,7 +295,7 @@ describe("the cache", () => {
     return paths;
   }
 
-  test("many tasks at once, and later ones, cost one download; what is extracted is not copied", async () => {
+  test("downloads once for concurrent and later tasks, and does not copy an extracted archive", async () => {
     answers = { "/a.tar": tarOf([{ path: "a", text: "a" }]), "/b": "b" };
     const shared = fetcher();
     const uris = [cached("/a.tar"), cached("/b")];
@@ -308,7 +308,7 @@ describe("the cache", () => {
     expect(requests.map(({ url }) => url)).toEqual(["/a.tar", "/b"]);
   });
 
-  test("the longest unused goes when there is no room", async () => {
+  test("evicts the least recently used entry when full", async () => {
     answers = { "/a": "a".repeat(600), "/b": "b".repeat(600) };
     const shared = fetcher({ cacheBytesMax: 1_000 });
     const signal = new AbortController().signal;
@@ -319,7 +319,7 @@ describe("the cache", () => {
     expect(await readdir(join(folder, "cache"))).toHaveLength(1);
   });
 
-  test("the cache never takes more than it may: what does not fit is brought to each task", async () => {
+  test("never exceeds its size limit, and downloads a file that does not fit for each task", async () => {
     const large = "l".repeat(1_200);
     const unannounced = (_: IncomingMessage, response: ServerResponse) => {
       response.write(large.slice(600));
@@ -343,7 +343,7 @@ describe("the cache", () => {
     expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThanOrEqual(1_000);
   });
 
-  test("who is killed does not take the download from others; who is last ends it", async () => {
+  test("aborts a shared download only when its last waiter is killed", async () => {
     const begun: ServerResponse[] = [];
     const asked = () =>
       new Promise<ServerResponse>((resolve) => server.once("request", (_, each) => resolve(each)));
@@ -355,7 +355,7 @@ describe("the cache", () => {
     const response = asked();
     const second = shared.fetch({ sandbox: two, user: null, uris: [cached("/a")] }, stops[1].signal);
     await response;
-    // The second one has to have found the download of the first.
+    // Wait until the second fetch has joined the first one's download.
     await new Promise((resolve) => setTimeout(resolve, 300));
     stops[0].abort();
     await expect(first).rejects.toThrow("aborted");

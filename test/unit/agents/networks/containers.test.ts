@@ -70,6 +70,6 @@ test("a container that is to share a network which is gone does not make it anew
   rig.networks.joined.clear();
   rig.master.send({ kind: "run-group", framework, executor, tasks: [commandTask("b", "run")] });
   await rig.clock.advance(100);
-  expect(rig.master.statuses("b").at(-1)?.message).toContain("whose network it shares has ended");
+  expect(rig.master.statuses("b").at(-1)?.message).toContain("whose network it shares has terminated");
   expect(rig.networks.joined.size).toBe(0);
 });

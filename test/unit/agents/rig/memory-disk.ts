@@ -1,4 +1,4 @@
-// A disk in memory that forgets what was not synced when the power goes, and lets the power go at a chosen operation.
+// An in-memory disk that loses unsynced data on power loss, which a test can trigger at any operation.
 import type { Disk, DiskFile } from "../../../../src/kernel/ports.ts";
 
 interface Stored {
@@ -10,16 +10,16 @@ export class MemoryDisk {
   #names = new Map<string, Stored>();
   #durableNames = new Map<string, Stored>();
   operations = 0;
-  /** Called before every operation with its number, from 1. */
+  /** Called before every operation with its number, starting at 1. */
   beforeOperation: (operation: number) => void = () => undefined;
-  /** Every write fails from now on. */
+  /** If set, every operation fails. */
   broken = false;
-  /** Files may have so many bytes together; what is written beyond that fails as on a full disk. */
+  /** Capacity. Writes beyond it fail with ENOSPC. */
   bytesMax = Number.POSITIVE_INFINITY;
-  /** Operations wait for it. */
+  /** Operations wait for this promise. */
   isFree: Promise<void> = Promise.resolve();
 
-  /** Loses what is not durable, but for `kept` (0 to 1) of what was appended to each file. */
+  /** Discards unsynced data, except for the fraction `keptFraction` (0 to 1) of each file's unsynced appends. */
   losePower(kept: number): void {
     this.#names = new Map(this.#durableNames);
     for (const file of this.#names.values()) {
@@ -37,7 +37,10 @@ export class MemoryDisk {
     return [...this.#names.keys()];
   }
 
-  /** The disk as one start of a process sees it. @param isAlive false: its operations never come back */
+  /**
+   * Returns the disk as one agent process sees it.
+   * @param isAlive once false, the process's operations never complete
+   */
   mount(isAlive: () => boolean): Disk {
     const run = <Value>(work: () => Value): Promise<Value> => this.#run(isAlive, work);
     return {
@@ -51,7 +54,7 @@ export class MemoryDisk {
     };
   }
 
-  /** Something else than a file of this disk: it counts as two operations, before and after it is done. */
+  /** Runs external work as two operations, so that a crash can be injected before or after it. */
   async operate<Value>(isAlive: () => boolean, work: () => Value): Promise<Value> {
     const value = await this.#run(isAlive, work);
     await this.#run(isAlive, () => undefined);
@@ -83,7 +86,7 @@ export class MemoryDisk {
     this.#names.set(to, file);
   }
 
-  /** What fits is written. */
+  /** Writes as much as fits. */
   #write(file: Stored, offset: number, bytes: Uint8Array): void {
     const used = [...this.#names.values()].reduce((sum, each) => sum + each.bytes.length, 0);
     const end = Math.max(file.bytes.length, file.bytes.length + this.bytesMax - used);

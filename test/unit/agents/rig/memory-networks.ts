@@ -1,11 +1,11 @@
-// Networks that are made by saying so.
+// In-memory networks.
 import type { JoinedNetwork, NetworkWishes } from "../../../../src/agents/networks/types.ts";
 import type { Networks } from "../../../../src/agents/ports.ts";
 import type { ContainerId } from "../../../../src/kernel/ids.ts";
 
 export class MemoryNetworks implements Networks {
   readonly joined = new Map<ContainerId, JoinedNetwork>();
-  /** In its place, `join` rejects. */
+  /** If set, `join` rejects with this message. */
   fault: string | null = null;
 
   async join(owner: ContainerId, { networks }: NetworkWishes): Promise<JoinedNetwork> {

@@ -1,15 +1,15 @@
-// Volumes in memory: durable at once, and with what tasks have written in them.
+// In-memory volumes that are durable immediately and record the files that tasks write.
 import type { Volumes } from "../../../../src/agents/ports.ts";
 import type { MemoryDisk } from "./memory-disk.ts";
 
 export class MemoryVolumes {
   /** Files by directory. */
   readonly folders = new Map<string, string[]>();
-  /** What was done, in order. */
+  /** The operations performed, in order. */
   readonly done: string[] = [];
-  /** Operations reject with these words. */
+  /** If set, operations reject with this message. */
   fault: string | null = null;
-  /** Operations wait for it. */
+  /** Operations wait for this promise. */
   isFree: Promise<void> = Promise.resolve();
   readonly #disk: MemoryDisk;
 
@@ -17,7 +17,7 @@ export class MemoryVolumes {
     this.#disk = disk;
   }
 
-  /** A crash of the machine may come before or after what each of these does, and before it is known. */
+  /** A crash can be injected before an operation, or after it but before its result is delivered. */
   mount(isAlive: () => boolean): Volumes {
     const operate = (work: () => void): Promise<void> =>
       this.fault === null

@@ -1,4 +1,4 @@
-// One machine, one master, and agents that come and go on it.
+// A test rig with one machine and one master, on which agent processes are started and killed.
 import { createAgent } from "../../../../src/agents/agent.ts";
 import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
 import type { Outcome } from "../../../../src/agents/checks/outcome.ts";
@@ -56,11 +56,11 @@ export class Rig {
   readonly ends: { readonly reason: string; readonly failed: boolean }[] = [];
   readonly sandboxes: string[] = [];
   readonly removedSandboxes: string[] = [];
-  /** What a sandbox is filled by before its task starts. */
+  /** The fetcher's behavior. */
   fetch: Fetcher["fetch"] = async () => undefined;
-  /** What servers of tasks answer: an HTTP status, or 0 for no connection. */
+  /** The result of a probe: an HTTP status, or 0 for a refused connection. */
   probe: (question: ServerQuestion, namespace?: string) => Promise<number> = async () => 200;
-  /** What the machine's wall clock was set ahead. */
+  /** How far the machine's wall clock has been set ahead. */
   wallAheadMs = 0;
   #starts = 0;
   #alive = { yes: false };
@@ -70,7 +70,7 @@ export class Rig {
     this.#options = options;
   }
 
-  /** An agent as of a fresh process; any older one is dead. */
+  /** Creates an agent as a new process, killing the previous one. */
   newAgent(): Agent {
     this.kill();
     const life = { yes: true };
@@ -103,12 +103,12 @@ export class Rig {
     });
   }
 
-  /** For the agents that are started from now on. */
+  /** Changes the settings for agents that are started later. */
   moveTo(settings: Partial<AgentSettings>): void {
     this.#options = { ...this.#options, settings };
   }
 
-  /** SIGKILL: nothing that the agent had begun goes on. */
+  /** Simulates SIGKILL: none of the agent's pending operations complete. */
   kill(): void {
     this.#alive.yes = false;
   }

@@ -1,4 +1,4 @@
-// A master that does what a test says, behind an in-memory network with one millisecond of delay each way.
+// A master that the test scripts, behind an in-memory network with one millisecond of delay each way.
 import { unpack } from "msgpackr";
 import { packFrame } from "../../../../src/agents/frames.ts";
 import type { FromAgent, RegisterAgent, ToAgent } from "../../../../src/contract/agent-protocol.ts";
@@ -10,7 +10,7 @@ import type { VirtualClock } from "./virtual-clock.ts";
 
 const DELAY_MS = 1;
 
-/** As the agent meant it. */
+/** Decodes a frame from the agent, including its encoded statuses. */
 function unpackFromAgent(bytes: Uint8Array): FromAgent {
   if (!isReportsFrame(bytes)) return unpack(bytes) as FromAgent;
   const reports = (decodeReports(bytes) ?? []).map(({ frameworkId, latestState, status }) => {
@@ -28,18 +28,18 @@ export type StatusFrame = Extract<FromAgent, { kind: "status" }>;
 
 export class ScriptedMaster {
   readonly clock: VirtualClock;
-  /** What came, in order, over all connections. */
+  /** The frames received on all connections, in order. */
   readonly frames: FromAgent[] = [];
   /** Dialed addresses with their times. */
   readonly dials: { readonly address: string; readonly atMs: number }[] = [];
   agentId = "cluster-S0";
   silenceMsMax = 1_000_000_000;
-  /** What is done with a register frame; by default the agent is taken on. */
+  /** Handles a register frame. By default, the registration is accepted. */
   onRegister: (frame: RegisterAgent, reply: (frame: ToAgent) => void) => void = (_frame, reply) =>
     reply({ kind: "registered", agentId: this.agentId, silenceMsMax: this.silenceMsMax });
-  /** Updates are acknowledged as they come. */
+  /** Whether updates are acknowledged automatically. */
   acknowledges = true;
-  /** Dials fail. */
+  /** If set, connection attempts fail. */
   down = false;
   onStatus: (frame: StatusFrame) => void = () => undefined;
   #send: ((frame: ToAgent) => void) | null = null;

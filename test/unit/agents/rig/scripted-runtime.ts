@@ -1,10 +1,12 @@
-// Containers of a machine that outlives the agents on it. What a container does is written in its command:
-//   `run`            runs until it is signalled        `stubborn`  runs until SIGKILL
-//   `exit:<code>`    ends at once                      `exit:<code>:<ms>`  ends after a time
-//   `oom`            ends by the memory limit          `fail:<code>`  cannot be launched
-//   `slow:<ms>`      takes that long to launch, then runs
-//   `pull:<ms>`      the same, and waits for others in that time
-//   `undying:<ms>`   the same, and no signal ends it, as in a system call that does not return
+// A fake machine whose containers outlive its agents. A container's command scripts its behavior:
+// - `run`: runs until it is signaled
+// - `stubborn`: runs until SIGKILL
+// - `exit:<code>`, `exit:<code>:<ms>`: exits immediately, or after a delay
+// - `oom`: is killed by the memory limit
+// - `fail:<code>`: fails to launch
+// - `slow:<ms>`: takes that long to launch, then runs
+// - `pull:<ms>`: like `slow`, but releases its launch slot meanwhile
+// - `undying:<ms>`: like `slow`, but ignores all signals, as in uninterruptible sleep
 
 import {
   type Aside,
@@ -27,7 +29,7 @@ interface Container {
   watcher: ((exit: ContainerExit) => void) | null;
 }
 
-/** Of every container that runs. */
+/** The usage reported for every running container. */
 const USAGE = { timestamp: 1, cpus_user_time_secs: 0.5, mem_rss_bytes: 1_000, processes: 1 };
 
 const never = new Promise<never>(() => undefined);
@@ -38,17 +40,17 @@ export class ScriptedMachine {
   /** Every container that ever ran, in order. */
   readonly launched: ContainerSpec[] = [];
   readonly pods: ContainerSpec[] = [];
-  /** To running executors, in order. */
+  /** The GPU updates applied to running executors, in order. */
   readonly shownGpus: (readonly string[])[] = [];
-  /** What running containers were shown, in order. */
+  /** The volumes attached to running containers, in order. */
   readonly attached: VolumeMount[] = [];
-  /** Volumes cannot be shown for this reason. */
+  /** If set, attaching volumes fails with this message. */
   attachFault: string | null = null;
   readonly resized: (ContainerLimits & { readonly id: ContainerId })[] = [];
   readonly signals: { readonly id: ContainerId; readonly signal: string; readonly atMs: number }[] = [];
-  /** What it takes to find a container again. */
+  /** How long recovering a container takes. */
   recoveryMs = 0;
-  /** What each container takes of the disk. */
+  /** The disk usage reported for every container. */
   diskBytes = 0;
   #nextPid = 100;
 
@@ -56,7 +58,7 @@ export class ScriptedMachine {
     this.clock = clock;
   }
 
-  /** The runtime of one start of the agent. */
+  /** Returns the runtime as one agent process sees it. */
   runtime(isAlive: () => boolean, name: RuntimeName = "process"): Runtime {
     let handler: (exit: ContainerExit) => void = () => undefined;
     const report = (exit: ContainerExit) => {
@@ -90,7 +92,7 @@ export class ScriptedMachine {
     };
   }
 
-  /** Ends a running container from outside. */
+  /** Makes a running container exit. */
   end(id: ContainerId, waitStatus: number, more: Partial<ContainerExit> = {}): void {
     const container = this.containers.get(id);
     if (container === undefined || container.exit !== null) return;
@@ -98,7 +100,7 @@ export class ScriptedMachine {
     container.watcher?.(container.exit);
   }
 
-  /** As after a reboot of the machine: no trace of any container. */
+  /** Simulates a reboot, after which the runtime knows no containers. */
   forgetAll(): void {
     this.containers.clear();
   }

@@ -1,4 +1,4 @@
-// Time that moves when a test says so.
+// A clock that advances only when the test advances it.
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
 
@@ -29,7 +29,9 @@ export class VirtualClock implements Clock {
     return { cancel: () => void this.#pending.delete(pending) };
   }
 
-  /** Runs every timer of the next `ms`, in order, each after all that the one before it set going. */
+  /**
+   * Runs the timers due in the next `ms` in order, letting the promises that each one triggers settle before the next.
+   */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await settled();
@@ -48,7 +50,7 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Everything that waits for no timer has happened. */
+/** Resolves when all pending promise callbacks have run. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
