@@ -80,8 +80,7 @@ function launch(core: Core, order: ContainerOrder, requestId: number): ExecutorR
 function faultOf({ path, kind }: ContainerOrder, parent: ContainerRecord | null): string | null {
   if (path.length > NESTED_DEPTH_MAX)
     return `Containers cannot be nested more than ${NESTED_DEPTH_MAX} levels deep (NESTED_DEPTH_MAX)`;
-  if (kind === "standalone")
-    return path.length === 1 ? null : "A standalone container cannot have a parent";
+  if (kind === "standalone") return path.length === 1 ? null : "A standalone container cannot have a parent";
   if (parent === null) return `Container '${path.slice(0, -1).join(".")}' cannot be found`;
   if (parent.phase !== "running" || parent.ending !== null) {
     return `Container '${path.slice(0, -1).join(".")}' is not running`;
@@ -164,7 +163,8 @@ function isBare(container: ContainerRecord): boolean {
 
 function remove(core: Core, container: ContainerRecord, isForced: boolean): ExecutorReply {
   const { containerId: id } = container;
-  if (!isBare(container)) return { status: 400, text: `Container '${id}' belongs to a task or an executor and cannot be removed` };
+  if (!isBare(container))
+    return { status: 400, text: `Container '${id}' belongs to a task or an executor and cannot be removed` };
   if (container.phase !== "ended") {
     if (!isForced) return { status: 400, text: `Container '${container.name ?? id}' is still running` };
     container.isForgotten = true;

@@ -197,7 +197,9 @@ export function takeChanges(core: Core): readonly Change[] {
 
 function loadAgent(core: Core, record: AgentRecord): void {
   if (record.format !== CHECKPOINT_FORMAT) {
-    throw new Error(`unsupported checkpoint format ${record.format}: this agent reads format ${CHECKPOINT_FORMAT}`);
+    throw new Error(
+      `unsupported checkpoint format ${record.format}: this agent reads format ${CHECKPOINT_FORMAT}`,
+    );
   }
   core.agentId = record.agentId;
   core.drain = record.drain ?? null;
@@ -366,9 +368,7 @@ function forgetFrameworkIfIdle(core: Core, frameworkId: string): void {
 
 export function tasksIn(core: Core, id: ContainerId): readonly TaskRecord[] {
   const keys = [...(core.tasksOf.get(id) ?? [])];
-  return keys.map((key) =>
-    present(core.tasks.get(key), "container refers to an unknown task", { key }),
-  );
+  return keys.map((key) => present(core.tasks.get(key), "container refers to an unknown task", { key }));
 }
 
 export function findTask(core: Core, frameworkId: string, taskId: string): TaskRecord | undefined {

@@ -130,7 +130,8 @@ function record(core: Core, container: ContainerRecord, task: TaskRecord, status
   if (task.received.includes(uuid)) return;
   task.received = [...task.received, uuid].slice(-UPDATE_UUIDS_KEPT);
   const taken = enqueue(core, task, executorStatus(core, status, container));
-  if (!taken) core.tracer.warn("status update from executor dropped", { taskId: task.taskId, state: status.state });
+  if (!taken)
+    core.tracer.warn("status update from executor dropped", { taskId: task.taskId, state: status.state });
 }
 
 export function messageToExecutor(

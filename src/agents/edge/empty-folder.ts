@@ -65,7 +65,8 @@ async function removeFolder(emptying: Emptying, path: Buffer, asFile: unknown): 
     throw hasCode(error, "ENOTDIR", "ELOOP") ? asFile : error;
   });
   try {
-    if ((await folder.stat()).dev !== emptying.device) throw new Error("the directory contains a mount point");
+    if ((await folder.stat()).dev !== emptying.device)
+      throw new Error("the directory contains a mount point");
     await removeEntries(emptying, folder);
   } finally {
     await folder.close();

@@ -61,7 +61,10 @@ export class Visitor {
   }
 }
 
-const NOBODY_TO_ASK: Refusal = { status: 503, text: "Cannot authenticate the request: no master is reachable" };
+const NOBODY_TO_ASK: Refusal = {
+  status: 503,
+  text: "Cannot authenticate the request: no master is reachable",
+};
 
 export async function enter(
   access: AgentAccess,

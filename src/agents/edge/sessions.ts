@@ -70,7 +70,8 @@ async function showOutput(
   const { containers } = api.agent;
   const streams = containers.streams(path);
   if (streams === undefined) return await showFiles(api, exchange, path);
-  if (read.has(streams)) return { status: 400, text: "Another client is already reading the container's output" };
+  if (read.has(streams))
+    return { status: 400, text: "Another client is already reading the container's output" };
   read.add(streams);
   return await show(api, exchange, path, () => [streams.stdout, streams.stderr]);
 }

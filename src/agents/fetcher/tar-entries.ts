@@ -77,6 +77,8 @@ async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
 
 function unknownEntry({ path, type }: ReadEntry): Error {
   const isSparse = type === "SparseFile" || SPARSE_NAME.test(path);
-  const kind = isSparse ? "sparse files (tar --sparse) are not supported" : `the entry type ${type} is not supported`;
+  const kind = isSparse
+    ? "sparse files (tar --sparse) are not supported"
+    : `the entry type ${type} is not supported`;
   return new Error(`"${path}" cannot be extracted: ${kind}`);
 }

@@ -83,7 +83,10 @@ function factsOfExit(container: ContainerRecord, waitStatus: number): StatusFact
   if (container.ending?.cause === "unhealthy") return { state: "TASK_KILLED", message, healthy: false };
   if (container.ending !== null) {
     const { by } = container.ending;
-    return { state: "TASK_KILLED", message: by === undefined ? message : `${message}, as requested by '${by}'` };
+    return {
+      state: "TASK_KILLED",
+      message: by === undefined ? message : `${message}, as requested by '${by}'`,
+    };
   }
   return { state: waitStatus === 0 ? "TASK_FINISHED" : "TASK_FAILED", message };
 }

@@ -29,7 +29,9 @@ export function loginsOf(image: Image | undefined, faults: string[]): string | u
 function parsed(text: string): { readonly auths?: unknown } | string {
   try {
     const document: unknown = JSON.parse(text);
-    return typeof document === "object" && document !== null ? document : "a secret that is not a JSON object";
+    return typeof document === "object" && document !== null
+      ? document
+      : "a secret that is not a JSON object";
   } catch {
     return "a secret that is not valid JSON";
   }

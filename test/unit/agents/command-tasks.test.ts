@@ -247,7 +247,12 @@ describe("killing", () => {
 
   test.each([
     ["the task's policy", { kill_policy: { grace_period: seconds(7) } }, undefined, 7_000],
-    ["the call's policy goes before it", { kill_policy: { grace_period: seconds(7) } }, seconds(1), 1_000],
+    [
+      "the call's policy, which takes precedence",
+      { kill_policy: { grace_period: seconds(7) } },
+      seconds(1),
+      1_000,
+    ],
   ])("grace period: %s", async (_name, more, call, graceMs) => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", more));
@@ -275,20 +280,17 @@ describe("killing", () => {
   test.each([
     ["back", -3_600_000],
     ["ahead", 3_600_000],
-  ])(
-    "keeps the grace period when the clock is set %s and the agent restarts",
-    async (_way, aheadMs) => {
-      const rig = await started();
-      await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
-      rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
-      await rig.clock.advance(1_000);
-      rig.wallAheadMs = aheadMs;
-      await rig.startAgent();
-      await rig.clock.advance(70_000);
-      const at = (signal: string) => rig.machine.signals.find((each) => each.signal === signal)?.atMs ?? 0;
-      expect(at("SIGKILL") - at("SIGTERM")).toBe(60_000);
-    },
-  );
+  ])("keeps the grace period when the clock is set %s and the agent restarts", async (_way, aheadMs) => {
+    const rig = await started();
+    await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
+    rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
+    await rig.clock.advance(1_000);
+    rig.wallAheadMs = aheadMs;
+    await rig.startAgent();
+    await rig.clock.advance(70_000);
+    const at = (signal: string) => rig.machine.signals.find((each) => each.signal === signal)?.atMs ?? 0;
+    expect(at("SIGKILL") - at("SIGTERM")).toBe(60_000);
+  });
 
   test("sends TASK_KILLING only to frameworks with the capability", async () => {
     const rig = await started();

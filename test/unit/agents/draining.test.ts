@@ -51,11 +51,11 @@ describe("a draining agent", () => {
   });
 
   test.each([
-    ["the task's own, which is shorter", 2, 5, 2_000],
-    ["the longest that is allowed, if the task's own is longer", 7, 5, 5_000],
-    ["the task's own, if nothing is said", 7, null, 7_000],
+    ["the task's own, if it is shorter", 2, 5, 2_000],
+    ["the drain's maximum, if the task's own is longer", 7, 5, 5_000],
+    ["the task's own, if the drain has no maximum", 7, null, 7_000],
     ["the default, if the task has none and it is shorter", null, 5, 3_000],
-    ["the longest that is allowed, if the default is longer", null, 1, 1_000],
+    ["the drain's maximum, if the default is longer", null, 1, 1_000],
   ])("uses as the grace period %s", async (_name, own, most, expected) => {
     const rig = await started();
     const policy = own === null ? {} : { kill_policy: { grace_period: seconds(own) } };
@@ -123,9 +123,9 @@ describe("a task with a handover label on a draining agent", () => {
   });
 
   test.each([
-    ["no longer than it asked for", undefined, 60_000],
-    ["no longer than the drain allows, its grace included", 10, 7_000],
-    ["not at all where its grace takes all there is", 3, 0],
+    ["the requested time at most", undefined, 60_000],
+    ["the drain's maximum minus its grace period", 10, 7_000],
+    ["no time if its grace period uses up the maximum", 3, 0],
   ])("keeps running for %s", async (_name, most, expected) => {
     const rig = await started();
     await rig.run(runCommand("t", "stubborn", patient));

@@ -166,7 +166,7 @@ describe("replays a whole exchange as recorded from Mesos", () => {
 
   /** Sends the master frame that makes the agent emit this event to the executor. */
   function provoke(rig: Rig, event: ExecutorEvent, subscribed: ExecutorEvent): void {
-    const info = subscribed.subscribed ?? expect.fail("the exchange begins with SUBSCRIBED");
+    const info = subscribed.subscribed ?? expect.fail("the exchange must start with SUBSCRIBED");
     const frameworkId = info.framework_info.id?.value ?? "";
     const executorId = info.executor_info.executor_id.value;
     const { launch, kill, message } = event;

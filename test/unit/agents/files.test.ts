@@ -64,15 +64,18 @@ test.each(kinds)("%s fails with Mesos' message if the fetch fails", async (_kind
   expect(rig.machine.launched).toEqual([]);
 });
 
-test.each(kinds)("%s that is killed during the fetch is reported as killed immediately", async (_kind, run) => {
-  const { rig } = await fetching(run());
-  rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
-  await rig.clock.advance(100);
-  expect(rig.master.statuses("t")).toMatchObject([
-    { state: "TASK_KILLED", reason: "REASON_TASK_KILLED_DURING_LAUNCH" },
-  ]);
-  expect(rig.machine.launched).toEqual([]);
-});
+test.each(kinds)(
+  "%s that is killed during the fetch is reported as killed immediately",
+  async (_kind, run) => {
+    const { rig } = await fetching(run());
+    rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
+    await rig.clock.advance(100);
+    expect(rig.master.statuses("t")).toMatchObject([
+      { state: "TASK_KILLED", reason: "REASON_TASK_KILLED_DURING_LAUNCH" },
+    ]);
+    expect(rig.machine.launched).toEqual([]);
+  },
+);
 
 test("kills a task immediately while its fetch is queued", async () => {
   const { rig, fetches } = await fetching(runCommand("t0", "", { command }));

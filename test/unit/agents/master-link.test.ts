@@ -212,9 +212,9 @@ test("kills every task, discards its id and exits when the master shuts it down"
 });
 
 test.each([
-  ["in its own words", { kind: "redirect", leader: null, reason: "too little", refused: true }],
+  ["with the refused flag", { kind: "redirect", leader: null, reason: "too little", refused: true }],
   [
-    "as older masters say it",
+    "in the format of older masters",
     { kind: "shutdown", message: "Agent cluster-S0 came back with cpus:1, which is" },
   ],
 ] as const)("exits and leaves its tasks running when the master rejects it %s", async (_how, answer) => {

@@ -85,19 +85,16 @@ test("fails a task whose container has disappeared", async () => {
   });
 });
 
-test.each(["slow:5000", "pull:5000"])(
-  "starts a task that had not started yet (%s)",
-  async (script) => {
-    const rig = new Rig();
-    await rig.startAgent();
-    await rig.run(runCommand("t", script));
-    await restarted(rig);
-    expect(rig.machine.launched).toEqual([]);
-    await rig.clock.advance(10_000);
-    expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
-    expect(rig.machine.launched).toHaveLength(1);
-  },
-);
+test.each(["slow:5000", "pull:5000"])("starts a task that had not started yet (%s)", async (script) => {
+  const rig = new Rig();
+  await rig.startAgent();
+  await rig.run(runCommand("t", script));
+  await restarted(rig);
+  expect(rig.machine.launched).toEqual([]);
+  await rig.clock.advance(10_000);
+  expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
+  expect(rig.machine.launched).toHaveLength(1);
+});
 
 test.each([
   ["PARTITION_AWARE", "TASK_DROPPED"],

@@ -21,7 +21,9 @@ test.each([
   ["label", "a=b"],
   ["log-driver", "json-file"],
 ])("accepts and ignores the Docker parameter %s", (key, value) => {
-  expect(wishes(docker(key, value))).toMatchObject({ faults: [], mounts: [], linux: {}, environment: {} });
+  const options = wishes(docker(key, value));
+  expect(options.faults).toEqual([]);
+  expect(options).toMatchObject({ mounts: [], linux: {}, environment: {} });
 });
 
 test.each([
@@ -78,7 +80,7 @@ test("uses only the credentials from an image's Docker config", () => {
   };
   const auths = { "registry:5000": { auth: "eA==" } };
   expect(of(JSON.stringify({ auths, credsStore: "program" })).imageLogins).toBe(JSON.stringify({ auths }));
-  expect(of("/etc/passwd")).toMatchObject({ faults: [expect.stringContaining("no JSON")] });
+  expect(of("/etc/passwd").faults).toEqual([expect.stringContaining("not valid JSON")]);
 });
 
 test("applies the options that a plain process supports and reports the others", () => {
@@ -105,7 +107,7 @@ test("adds and drops capabilities as Docker does", () => {
   expect(changed([], ["CAP_CHOWN"])).not.toContain("CAP_CHOWN");
 });
 
-test("limits \"all\" capabilities to the agent's bounding set", () => {
+test('limits "all" capabilities to the agent\'s bounding set', () => {
   const status = "CapEff:\t0000000000000000\nCapBnd:\t0000000000001021\n";
   const all = ["CAP_CHOWN", "CAP_KILL", "CAP_NET_ADMIN"];
   expect(withAllCapabilities({ privileged: true }, status).capabilities?.bounding).toEqual(all);

@@ -137,7 +137,7 @@ describe("sources", () => {
       "/silent": () => undefined,
       "/stuck": (_, response) => void response.writeHead(200).write("begin"),
     };
-    const message = await failure(`${base}${path}`, said.startsWith("nothing") ? { stallMs: 200 } : {});
+    const message = await failure(`${base}${path}`, said.startsWith("no data") ? { stallMs: 200 } : {});
     expect(message).toContain(`Failed to fetch '${base}${path}': `);
     expect(message).toContain(said);
   });
@@ -276,8 +276,8 @@ describe("limits", () => {
       "/a": "a".repeat(20_000),
       "/a.tgz": gzipSync(tarOf([{ path: "a", text: "a".repeat(20_000) }])),
     };
-    expect(await failure(`${base}/a`, { bytesMax: 10_000 })).toContain("may have 10000 bytes");
-    expect(await failure(`${base}/a.tgz`, { bytesMax: 10_000 })).toContain("may have 10000 bytes");
+    expect(await failure(`${base}/a`, { bytesMax: 10_000 })).toContain("exceed the limit of 10000 bytes");
+    expect(await failure(`${base}/a.tgz`, { bytesMax: 10_000 })).toContain("exceed the limit of 10000 bytes");
   });
 
   test("does not fill the disk", async () => {
