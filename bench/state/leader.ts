@@ -1,4 +1,4 @@
-// A leader without a log: commands are decided and carried out on its state, and the events are gathered into entries.
+// A leader without a log. It decides and applies commands and collects the events into entries.
 import type { Resources } from "../../src/allocator/index.ts";
 import { encodeProtobuf } from "../../src/contract/codec.ts";
 import { encodedTaskInfo } from "../../src/contract/encoded.ts";
@@ -33,7 +33,7 @@ const context: Context = {
 export interface LeaderOptions {
   readonly agents: number;
   readonly frameworks: number;
-  /** Tasks for which an agent has room. */
+  /** The number of tasks that fit on an agent. */
   readonly tasksPerAgent: number;
   readonly eventsPerEntry: number;
   /** Called with each entry when it is full. */
@@ -64,13 +64,13 @@ export class Leader {
     if (this.#batch.length >= this.#options.eventsPerEntry) this.cut();
   }
 
-  /** Ends the entry that is being gathered. */
+  /** Closes the current entry. */
   cut(): void {
     if (this.#batch.length > 0) this.#options.onEntry({ time: NOW, wall: context.wall, events: this.#batch });
     this.#batch = [];
   }
 
-  /** Offers everything that is free, each command's offers in an entry of their own; `count` tasks are launched in each. */
+  /** Offers all free resources, one entry per allocation command, and launches `count` tasks on each offer. */
   fill(count: number): void {
     for (let before = -1; this.state.offers.size > before; ) {
       before = this.state.offers.size;
@@ -87,7 +87,7 @@ export class Leader {
     this.run({ kind: "accept", frameworkId, offerIds: [id], operations, refuseMs: 0 });
   }
 
-  /** A status of the task, and its acknowledgement. */
+  /** Sends a status update for the task and acknowledges it. */
   update({ id, frameworkId, agentId }: Task, state: TaskStateName): void {
     const number = ++this.#updates;
     const uuid = number.toString(16).padStart(32, "0");
@@ -144,7 +144,7 @@ function scalars(cpus: number, mem: number): Resources {
   ];
 }
 
-/** As agents send them. */
+/** Encodes a status as agents do. */
 function encodedStatus(taskId: TaskId, agentId: AgentId, state: TaskStateName, number: number): Uint8Array {
   const uuid = new Uint8Array(16);
   new DataView(uuid.buffer).setUint32(12, number);

@@ -1,7 +1,6 @@
-// How fast the state machine is on a large cluster: 10,000 agents and 200,000 tasks are set up, then tasks end and new
-// ones start. Prints events per second of evolve alone (a follower), of decide + evolve + effectsOf (a leader), of
-// packing, and what a snapshot costs, all in CPU time. No disk, no network. Snapshots beside the work, restores and
-// replay from a real log are in snapshots.ts.
+// Measures the state machine's throughput in CPU time, without disk or network. Sets up 10,000 agents and 200,000
+// tasks, then replaces tasks. Prints events per second for a follower (evolve), a leader (decide, evolve and effectsOf)
+// and the codec, and the cost of a snapshot. snapshots.ts covers snapshots under load, restore and replay.
 import { decodeEntry, type Entry, encodeEntry } from "../../src/state/codec.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../src/state/snapshot.ts";
@@ -10,7 +9,7 @@ import { Leader } from "./leader.ts";
 const AGENTS = Number(process.argv[2] ?? 10_000);
 const FRAMEWORKS = 10;
 const TASKS_PER_AGENT = 20;
-/** Tasks that end and are replaced, in the measured part; four events each. */
+/** Tasks that finish and are replaced during the measurement, with four events each. */
 const CHURN = 60_000;
 const EVENTS_PER_ENTRY = 500;
 
@@ -25,7 +24,7 @@ function churn(leader: Leader): void {
   leader.cut();
 }
 
-/** Seconds of CPU, the garbage collector's threads included: the same on a busy machine as on an idle one. */
+/** Measures CPU seconds, including garbage collector threads, so the result does not depend on machine load. */
 function timed<Value>(work: () => Value): { readonly value: Value; readonly seconds: number } {
   const start = process.cpuUsage();
   const value = work();
@@ -67,7 +66,7 @@ function lead() {
   rate("encode", events, packed.seconds);
   const bytes = packed.value.reduce((sum, { length }) => sum + length, 0);
   console.log(
-    `${(bytes / events).toFixed(0)} bytes an event, ${(leader.effects / events).toFixed(2)} effects`,
+    `${(bytes / events).toFixed(0)} bytes per event, ${(leader.effects / events).toFixed(2)} effects`,
   );
   return { snapshot, entries: packed.value, digest: digest(leader.state) };
 }

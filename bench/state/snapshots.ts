@@ -1,8 +1,8 @@
-// Snapshots beside the work and starts from them, with 1,000,000 tasks on 10,000 agents of 100 frameworks: how long a
-// restart takes (reading snapshot and log, restoring, replaying), and what a checkpoint does to the event loop while
-// entries are applied at a steady rate. The real log on a real disk; no network. A master's settings of
-// V8 (bin/tepui.mjs) have to be given in front. With --folder the snapshot and log are kept there for the next run, which works on a copy.
-// Usage: node --max-old-space-size=14000 bench/state/snapshots.ts [--tasks N] [--entry EVENTS] [--rate EVENTS/S] [--checkpoints N] [--folder KEPT]
+// Measures restart time (read, restore, replay) and the event-loop delay of a checkpoint under steady load, with
+// 1,000,000 tasks, 10,000 agents and 100 frameworks. Uses the real log on disk and no network. Pass a master's V8 flags
+// (see bin/tepui.mjs) to node. With --folder, the snapshot and log are cached there and each run works on a copy.
+// Usage: node --max-old-space-size=14000 bench/state/snapshots.ts [--tasks N] [--entry EVENTS] [--rate EVENTS/S]
+// [--checkpoints N] [--folder DIR]
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
@@ -33,7 +33,7 @@ const { values } = parseArgs({
 });
 const EVENTS_PER_ENTRY = Number(values.entry);
 const READ_BYTES = 1 << 20;
-/** How long the event loop is watched without a checkpoint. */
+/** Duration of the baseline measurement without a checkpoint. */
 const QUIET_MS = 3_000;
 
 function seconds(since: number): number {
@@ -53,15 +53,15 @@ function delays(histogram: Histogram): string {
   return `p50 ${ms(histogram.percentile(50))}, p99 ${ms(histogram.percentile(99))}, longest ${ms(histogram.max)}`;
 }
 
-/** CPU time of this thread in milliseconds, garbage collection on it included; other processes do not count. */
+/** Returns this thread's CPU time in milliseconds, including its garbage collection. */
 function threadMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }
 
 /**
- * What the work does to the event loop: how late a timer of 1 ms fires, on the clock, and how much CPU time this thread
- * spends between two of its firings, which a busy machine does not change.
+ * Measures the event loop during the work: the wall-clock lateness of a 1 ms timer, and the thread's CPU time between
+ * two firings, which does not depend on machine load.
  */
 async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Value; delay: string }> {
   const clock = monitorEventLoopDelay({ resolution: 1 });
@@ -86,8 +86,8 @@ async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Valu
   clock.disable();
   collected.disconnect();
   clearInterval(probe);
-  const gc = `garbage collections: ${pauses.count}, longest ${(pauses.max / 1e6).toFixed(0)} ms by the clock`;
-  return { value, delay: `CPU time of a turn ${delays(spent)}; late by the clock ${delays(clock)}; ${gc}` };
+  const gc = `garbage collections: ${pauses.count}, longest ${(pauses.max / 1e6).toFixed(0)} ms wall time`;
+  return { value, delay: `CPU time per tick ${delays(spent)}; timer delay ${delays(clock)}; ${gc}` };
 }
 
 function turn(ms: number): Promise<void> {
@@ -110,7 +110,7 @@ function apply(replica: Replica, entries: readonly Entry[]): number {
   return replica.state().eventCount - before;
 }
 
-/** Entries at a steady rate, a tick's worth in each turn of the loop, and a wait if they do not last. */
+/** Applies entries at a steady rate until `until` returns true, idling if they run out. */
 async function paced(replica: Replica, entries: readonly Entry[], until: () => boolean): Promise<number> {
   const started = performance.now();
   let at = 0;
@@ -122,7 +122,7 @@ async function paced(replica: Replica, entries: readonly Entry[], until: () => b
   return at;
 }
 
-/** @returns how many of the entries were applied meanwhile */
+/** Returns the number of entries applied during the checkpoint. */
 async function checkpoint(replica: Replica, storage: LogStorage, entries: readonly Entry[]): Promise<number> {
   let bytes = 0;
   let ended: number | null = null;
@@ -158,7 +158,7 @@ async function checkpoint(replica: Replica, storage: LogStorage, entries: readon
   const { value: applied, delay } = await watched(() => {
     const began = threadMs();
     checkpoints.due(true);
-    say("checkpoint begun in", `${(threadMs() - began).toFixed(1)} ms of CPU`);
+    say("checkpoint started in", `${(threadMs() - began).toFixed(1)} ms of CPU`);
     checkpoints.onCommitted(replica.index());
     return paced(replica, entries, () => ended !== null);
   });
@@ -168,12 +168,12 @@ async function checkpoint(replica: Replica, storage: LogStorage, entries: readon
     `${(ended ?? Number.NaN).toFixed(1)} s, ${megabytes(bytes)}, ${applied} entries meanwhile`,
   );
   say("largest chunk", megabytes(longestChunk));
-  say("its slices", `${slices.count}, CPU time ${delays(slices)}`);
-  say("event loop during it", delay);
+  say("checkpoint slices", `${slices.count}, CPU time ${delays(slices)}`);
+  say("event loop during checkpoint", delay);
   return applied;
 }
 
-/** Records the CPU time of each slice of its checkpoints. */
+/** Wraps the replica to record the CPU time of each checkpoint slice. */
 function timed(replica: Replica, slices: Histogram & { record(value: number): void }): Replica {
   return {
     ...replica,
@@ -192,7 +192,9 @@ function timed(replica: Replica, slices: Histogram & { record(value: number): vo
   };
 }
 
-/** A folder with the snapshot and the log, to be removed: opening the log and a new snapshot change it. */
+/**
+ * Returns a temporary data directory, because opening the log and taking a snapshot modify it. The caller removes it.
+ */
 async function dataFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "tepui-bench-state-"));
   const kept = values.folder ?? folder;
@@ -206,7 +208,7 @@ async function dataFolder(): Promise<string> {
 }
 
 async function main(): Promise<void> {
-  say("settings of V8", process.execArgv.join(" "));
+  say("V8 flags", process.execArgv.join(" "));
   const folder = await dataFolder();
   let started = performance.now();
   let cpuStarted = threadMs();
@@ -226,7 +228,7 @@ async function main(): Promise<void> {
     "state restored",
     `${seconds(started).toFixed(2)} s, ${((threadMs() - cpuStarted) / 1_000).toFixed(2)} s of CPU`,
   );
-  say("event loop during it", delay);
+  say("event loop during restore", delay);
   const replica = createReplica(
     nodeClock,
     (index) => {
@@ -249,11 +251,11 @@ async function main(): Promise<void> {
   const share = half / rest.length;
   say(
     "replay (decode and evolve)",
-    `${Math.round(events / replaying)} events/s (${events} in ${replaying.toFixed(2)} s); ${Math.round(events / replayCpu)} a second of CPU`,
+    `${Math.round(events / replaying)} events/s (${events} in ${replaying.toFixed(2)} s); ${Math.round(events / replayCpu)} per CPU second`,
   );
   const whole = Math.round(events / (replaying + reading * share));
   const wholeCpu = Math.round(events / (replayCpu + readingCpu * share));
-  say("with its share of the opening of the log", `${whole} events/s; ${wholeCpu} a second of CPU`);
+  say("including the time to open the log", `${whole} events/s; ${wholeCpu} per CPU second`);
   const quietEntries = Math.ceil((QUIET_MS / 1_000) * (Number(values.rate) / EVENTS_PER_ENTRY));
   const quiet = await watched(() => {
     const end = performance.now() + QUIET_MS;

@@ -1,7 +1,6 @@
-// Writes a data folder for snapshots.ts: a snapshot of a large cluster, and a log that goes on from it with tasks that
-// are launched, report three statuses and are acknowledged. Runs in a process of its own, for its memory is not to be
-// measured.
-// Usage: node bench/state/write-log.ts folder tasks events-per-entry
+// Writes a data directory for snapshots.ts: a snapshot of a large cluster, followed by a log of tasks that launch and
+// report three acknowledged statuses. Runs in a separate process so that its memory is not measured.
+// Usage: node bench/state/write-log.ts dir tasks events-per-entry
 import { createNodeDisk } from "../../src/host/node-disk.ts";
 import { asId, asIndex, asTerm, type LogIndex } from "../../src/kernel/ids.ts";
 import { openLog } from "../../src/log/index.ts";
@@ -17,7 +16,7 @@ import { Leader } from "./leader.ts";
 const [folder = "", tasks = "1000000", eventsPerEntry = "100"] = process.argv.slice(2);
 const TASKS_PER_AGENT = 100;
 const FRAMEWORKS = 100;
-/** Tasks that are launched on each agent and end in one round of the log. */
+/** Tasks that launch and finish on each agent per round. */
 const TASKS_A_ROUND = 10;
 const ROUNDS = 2;
 const APPENDED_AT_ONCE = 1_000;

@@ -195,9 +195,14 @@ class Replaying {
   }
 
   #apply(state: ClusterState, record: Extract<EffectiveRecord, { kind: "entry" }>): void {
-    const content = readable(record);
-    if (content === undefined) this.#problem(record.entry.index, "its content cannot be read");
-    if (content != null) evolveBy(state, content);
+    let content: Entry | null = null;
+    try {
+      content = contentOf(record.entry);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#problem(record.entry.index, `its content cannot be read: ${reason}`);
+    }
+    if (content !== null) evolveBy(state, content);
   }
 
   async #compare(state: ClusterState, index: number, term: number): Promise<void> {

@@ -1,23 +1,23 @@
-// What an agent has: its own resources, and what operations have made of them. The log is the truth: an agent that
-// registers again names only its own resources, and what was reserved and made into volumes counts again. Who is reserved
-// what on an agent that is forgotten is forgotten with it.
+// An agent's total resources: the resources it declares, plus the effect of operations (reservations and volumes). The
+// log is the source of truth. A reregistering agent declares only its base resources, and the logged conversions are
+// applied again. Removing an agent drops its conversions.
 import { add, contains, type Resources, without } from "../allocator/index.ts";
 import type { Agent, Conversions } from "./model.ts";
 
-/** All that it has, reservations and volumes among it. */
+/** Returns the agent's total resources, including reservations and volumes. */
 export function totalOf(agent: Pick<Agent, "spec" | "conversions">): Resources {
   const { spec, conversions } = agent;
   return conversions === undefined ? spec.resources : converted(spec.resources, conversions);
 }
 
-/** The same if its own resources were these; null if they are less than what was made into something else. */
+/** Returns the total if the agent declared `declared`, or null if that no longer covers the converted resources. */
 export function totalWith(agent: Pick<Agent, "conversions">, own: Resources): Resources | null {
   const { conversions } = agent;
   if (conversions === undefined) return own;
   return contains(own, conversions.from) ? converted(own, conversions) : null;
 }
 
-/** With one operation more, which made `to` of `from`; undefined if all is as it was. */
+/** Adds an operation that converts `from` into `to`. Returns undefined if the conversions cancel out. */
 export function conversionsAfter(
   before: Conversions | undefined,
   from: Resources,

@@ -1,5 +1,5 @@
-// What must be true of the state after every event. Works it all out again from tasks, executors and offers, so it costs
-// as much as the cluster is large: for tests and simulations, not for the way of a command.
+// Invariants that must hold after every event. The checks recompute everything from tasks, executors and offers, so
+// their cost grows with the cluster. Use them in tests and simulations, not on the command path.
 import {
   add,
   checkAllocator,
@@ -49,7 +49,7 @@ import { charactersOf, charactersOfChange, storeIdOf } from "./stores.ts";
 import { leftOf, usesOf } from "./usage.ts";
 import { keyOf, volumesIn } from "./volumes.ts";
 
-/** @throws InvariantError that names the first thing that is not as it must be */
+/** @throws InvariantError for the first invariant that is violated */
 export function checkInvariants(state: ClusterState): void {
   checkBounds(state);
   for (const framework of state.frameworks.values()) checkFramework(state, framework);
@@ -62,9 +62,12 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
-  assert(new QuotaPlan(state.allocator, new Map()).problem() === null, "quotas do not fit into one another");
-  assert(state.allocator.agents.size === state.agents.size, "the allocator knows other agents");
-  assert(state.allocator.frameworks.size === state.frameworks.size, "the allocator knows other frameworks");
+  assert(new QuotaPlan(state.allocator, new Map()).problem() === null, "the quota hierarchy is inconsistent");
+  assert(state.allocator.agents.size === state.agents.size, "the allocator has a different number of agents");
+  assert(
+    state.allocator.frameworks.size === state.frameworks.size,
+    "the allocator has a different number of frameworks",
+  );
 }
 
 function checkBounds(state: ClusterState): void {
@@ -74,7 +77,7 @@ function checkBounds(state: ClusterState): void {
     ["agents", state.agents.size, AGENTS_MAX],
     ["gone agents", state.goneAgents.size, GONE_AGENTS_MAX],
     ["digests", state.digests.length, DIGESTS_MAX],
-    ["answers about agents", countPairs(state.maintenance.inverse), INVERSE_OFFERS_KEPT_MAX],
+    ["inverse offers", countPairs(state.maintenance.inverse), INVERSE_OFFERS_KEPT_MAX],
     ["machines", state.maintenance.machines.size, MACHINES_MAX],
     ["operations", state.operations.size, OPERATIONS_MAX],
     ["quotas", state.allocator.quotas.size, QUOTAS_MAX],
@@ -83,7 +86,7 @@ function checkBounds(state: ClusterState): void {
     ["certificates", state.certificates.size, CERTIFICATES_MAX],
     ["revoked certificates", state.revokedCertificates.size, CERTIFICATES_REVOKED_MAX],
     ["stores", state.stores.all.size, STORES_MAX],
-    ["remembered changes", state.stores.recent.size, STORE_CHANGES_KEPT_MAX],
+    ["recent store changes", state.stores.recent.size, STORE_CHANGES_KEPT_MAX],
     ["orders", state.orders.length, ORDERS_KEPT_MAX],
     ["listed roles", state.policy.listedRoles?.size ?? 0, LISTED_ROLES_MAX],
     ["whitelisted hosts", state.policy.whitelist?.size ?? 0, WHITELIST_HOSTS_MAX],
@@ -94,19 +97,27 @@ function checkBounds(state: ClusterState): void {
 function checkOperations({ operations, frameworks, agents, eventCount }: ClusterState): void {
   for (const [key, { number, frameworkId, agentId }] of operations) {
     const facts = { number, frameworkId, agentId };
-    assert(key === number && number < eventCount, "an operation has a number that is not its own", facts);
-    assert(frameworks.has(frameworkId) && agents.has(agentId), "an operation of nobody is waited for", facts);
+    assert(key === number && number < eventCount, "an operation has an invalid number", facts);
+    assert(
+      frameworks.has(frameworkId) && agents.has(agentId),
+      "an unacknowledged operation refers to an unknown framework or agent",
+      facts,
+    );
   }
 }
 
 function checkWeights({ weights, allocator }: ClusterState): void {
   for (const [role, weightMillis] of weights) {
     const counted = allocator.roles.get(role)?.weightMillis ?? WEIGHT_MILLIS_DEFAULT;
-    assert(counted === weightMillis, "the allocator weighs otherwise", { role, counted, weightMillis });
+    assert(counted === weightMillis, "the allocator has a different weight for the role", {
+      role,
+      counted,
+      weightMillis,
+    });
   }
   for (const [role, { weightMillis }] of allocator.roles) {
     const isSet = weightMillis === WEIGHT_MILLIS_DEFAULT || weights.has(role);
-    assert(isSet, "the allocator has a weight that nobody set", { role });
+    assert(isSet, "the allocator has a weight that was never set", { role });
   }
 }
 
@@ -115,61 +126,74 @@ function checkPolicy({ policy }: ClusterState): void {
   assert(names.join() === Object.keys(DEFAULT_POLICY).join(), "settings are missing or unknown", { names });
   const again = withChanges(DEFAULT_POLICY, policyChanges(DEFAULT_POLICY, policy));
   const lost = Object.keys(policyChanges(policy, again));
-  assert(lost.length === 0, "settings are not as they would be restored", { lost });
+  assert(lost.length === 0, "settings would differ after a restore", { lost });
   const hosts = [...(policy.whitelist ?? [])];
-  assert(hosts.join() === [...hosts].sort().join(), "whitelisted hosts are not in their order");
+  assert(hosts.join() === [...hosts].sort().join(), "whitelisted hosts are not sorted");
 }
 
-/** Sums are as if counted anew, and versions and remembered changes are those of events that there were. */
+/** Checks that cached sizes match a recount and that versions and recent changes refer to applied events. */
 function checkStores({ stores, frameworks, eventCount }: ClusterState): void {
   for (const [id, store] of stores.all) {
     const { entries, characters, frameworkId } = store;
-    assert(id === storeIdOf(store) && entries.size > 0, "a store is empty, or not under its name", { id });
+    assert(id === storeIdOf(store) && entries.size > 0, "a store is empty or registered under the wrong id", {
+      id,
+    });
     const isAlone = frameworkId !== undefined && !frameworks.has(frameworkId);
     assert(!isAlone, "a store has outlived its framework", { id, frameworkId });
     let counted = 0;
     for (const [key, entry] of entries) {
       counted += charactersOf(entry);
       const isSound = key === entry.key && entry.version > 0 && entry.version <= eventCount;
-      assert(isSound, "an entry has another key or a version that there is not", { id, key });
+      assert(isSound, "a store entry has the wrong key or an invalid version", { id, key });
     }
-    assert(counted === characters, "a store is not as large as it says", { id, counted, characters });
+    assert(counted === characters, "a store's cached size is wrong", { id, counted, characters });
   }
   let characters = 0;
   let before = 0;
   for (const change of stores.recent.values()) {
-    assert(change.revision > before, "changes of stores are not in their order", { before });
+    assert(change.revision > before, "recent store changes are out of order", { before });
     before = change.revision;
     characters += charactersOfChange(change);
   }
-  assert(characters === stores.recentCharacters, "remembered changes are not as large as they say");
+  assert(characters === stores.recentCharacters, "the cached size of recent store changes is wrong");
 }
 
-/** Machines are those of the windows, each in one; no agent is offered of one that is down. */
+/** Checks that each machine is in exactly one window and that agents on down machines have no offers. */
 function checkMaintenance(state: ClusterState): void {
   const { windows, machines } = state.maintenance;
   const listed = windows.flatMap(({ machines: ids, unavailability }) =>
     ids.map((id) => ({ key: machineKey(id), unavailability })),
   );
-  assert(listed.length === machines.size, "a machine is in no window, or in two", { size: machines.size });
+  assert(listed.length === machines.size, "a machine is not in exactly one maintenance window", {
+    size: machines.size,
+  });
   for (const { key, unavailability } of listed) {
     const known = machines.get(key)?.unavailability;
     const isSame = known?.start === unavailability.start && known.duration === unavailability.duration;
-    assert(isSame, "a machine is unavailable at another time than its window says", { key });
+    assert(isSame, "a machine's unavailability differs from its window's", { key });
   }
-  for (const id of state.draining.keys()) assert(state.agents.has(id), "an unknown agent drains", { id });
+  for (const id of state.draining.keys())
+    assert(state.agents.has(id), "an unknown agent is draining", { id });
   for (const id of state.maintenance.inverse.keys())
-    assert(state.agents.has(id), "frameworks are asked about an unknown agent", { id });
+    assert(state.agents.has(id), "inverse offers refer to an unknown agent", { id });
   for (const agent of state.agents.values()) {
     const { id, spec, offers } = agent;
     const asked = state.maintenance.inverse.get(id);
-    assert((asked !== undefined) === (plannedFor(state, spec) !== undefined), "inverse is wrong", { id });
+    assert(
+      (asked !== undefined) === (plannedFor(state, spec) !== undefined),
+      "inverse offers do not match the maintenance schedule",
+      { id },
+    );
     for (const [frameworkId, { offerId }] of asked ?? []) {
       const isThere = isOfferable(agent) && isConnected(state.frameworks.get(frameworkId));
-      assert(offerId === null || isThere, "who is not there is asked, or about whom", { id, frameworkId });
+      assert(
+        offerId === null || isThere,
+        "an outstanding inverse offer has a disconnected framework or an inactive agent",
+        { id, frameworkId },
+      );
     }
     const isKeptAway = offers.size === 0 || !isDown(state, spec);
-    assert(isKeptAway, "an agent on a machine that is down is offered", { id });
+    assert(isKeptAway, "an agent on a down machine has offers", { id });
   }
 }
 
@@ -178,12 +202,18 @@ function checkFramework(state: ClusterState, framework: Framework): void {
   assert(connection.kind !== "completed", "a live framework is completed", { id });
   const deadline = connection.kind === "disconnected" ? connection.deadline : undefined;
   assert(state.absentFrameworks.get(id) === deadline, "absentFrameworks is wrong", { id });
-  assert(isConnected(framework) || framework.offers.size === 0, "offers to an absent framework", { id });
-  assert(!state.completedFrameworks.has(id), "a framework is live and completed", { id });
-  const gpu = framework.spec.capabilities.includes("GPU_RESOURCES") || !state.policy.filterGpuResources;
-  assert(state.allocator.frameworks.get(id)?.gpu === gpu, "who may have GPUs is not as the policy says", {
+  assert(isConnected(framework) || framework.offers.size === 0, "a disconnected framework has offers", {
     id,
   });
+  assert(!state.completedFrameworks.has(id), "a framework is live and completed", { id });
+  const gpu = framework.spec.capabilities.includes("GPU_RESOURCES") || !state.policy.filterGpuResources;
+  assert(
+    state.allocator.frameworks.get(id)?.gpu === gpu,
+    "a framework's GPU eligibility does not match the policy",
+    {
+      id,
+    },
+  );
   assert(framework.completedTasks.length <= COMPLETED_TASKS_MAX, "too many completed tasks", { id });
   assert(framework.unreachableTasks.size <= UNREACHABLE_TASKS_MAX, "too many unreachable tasks", { id });
   for (const task of framework.tasks.values()) checkTask(state, framework, task);
@@ -191,15 +221,19 @@ function checkFramework(state: ClusterState, framework: Framework): void {
   for (const task of framework.completedTasks) checkHistory(task);
   for (const [agentId, executorId] of pairsOf(framework.executors)) {
     const indexed = state.agents.get(agentId)?.executors.get(id)?.has(executorId);
-    assert(indexed === true, "an executor's agent does not know it", { id, agentId, executorId });
+    assert(indexed === true, "an executor is missing from its agent's index", { id, agentId, executorId });
   }
 }
 
 function checkTask(state: ClusterState, framework: Framework, task: Task): void {
   const facts = { id: task.id, frameworkId: framework.id, state: task.state };
-  assert(indexed(state, framework, task), "a task's agent does not know it", facts);
+  assert(indexed(state, framework, task), "a task is missing from its agent's index", facts);
   assert(!framework.unreachableTasks.has(task.id), "a task is live and unreachable", facts);
-  assert(task.holdsResources === !isTerminal(task.state), "resources held by an ended task, or not", facts);
+  assert(
+    task.holdsResources === !isTerminal(task.state),
+    "holdsResources does not match the task's state",
+    facts,
+  );
   assert(task.statuses.length <= STATUSES_MAX, "too many statuses", facts);
   const kind = state.agents.get(task.agentId)?.connection.kind;
   assert(kind !== "unreachable" || isTerminal(task.state), "a live task on an unreachable agent", facts);
@@ -208,7 +242,7 @@ function checkTask(state: ClusterState, framework: Framework, task: Task): void 
 function checkUnreachable(state: ClusterState, framework: Framework, task: Task): void {
   const facts = { id: task.id, frameworkId: framework.id, state: task.state };
   const kind = state.agents.get(task.agentId)?.connection.kind;
-  assert(indexed(state, framework, task), "an unreachable task's agent does not know it", facts);
+  assert(indexed(state, framework, task), "an unreachable task is missing from its agent's index", facts);
   const away = kind === "unreachable" || kind === "disconnected";
   assert(away, "an unreachable task on an agent that is connected", { ...facts, kind });
   assert(!task.holdsResources, "an unreachable task holds resources", facts);
@@ -227,39 +261,48 @@ function checkHistory(task: Task): void {
 function checkCompleted(state: ClusterState, framework: Framework): void {
   const { id, tasks, unreachableTasks, executors, offers, connection } = framework;
   const left = tasks.size + unreachableTasks.size + executors.size + offers.size;
-  assert(left === 0 && connection.kind === "completed", "a completed framework has something", { id, left });
-  assert(!state.absentFrameworks.has(id), "a completed framework is waited for", { id });
+  assert(
+    left === 0 && connection.kind === "completed",
+    "a completed framework still has tasks, executors, offers or a connection",
+    { id, left },
+  );
+  assert(!state.absentFrameworks.has(id), "a completed framework has a failover deadline", { id });
 }
 
 function checkAgent(state: ClusterState, agent: Agent): void {
   const { id, connection } = agent;
-  assert(!state.goneAgents.has(id), "an agent is here and gone", { id });
+  assert(!state.goneAgents.has(id), "an agent is both registered and gone", { id });
   assert(state.absentAgents.has(id) === (connection.kind !== "connected"), "absentAgents is wrong", { id });
-  assert(isOfferable(agent) || agent.offers.size === 0, "an absent or inactive agent is offered", { id });
+  assert(isOfferable(agent) || agent.offers.size === 0, "a disconnected or deactivated agent has offers", {
+    id,
+  });
   const isActive = state.allocator.agents.get(id)?.active;
-  assert(isActive === isOfferable(agent), "the allocator counts another agent as active", { id });
+  assert(isActive === isOfferable(agent), "the allocator disagrees on whether the agent is active", { id });
   const isDraining = agent.deactivation?.drain?.state === "draining";
   assert(state.draining.has(id) === isDraining, "draining is wrong", { id });
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const { tasks, unreachableTasks } = frameworkOf(state, frameworkId);
     const task = tasks.get(taskId) ?? unreachableTasks.get(taskId);
-    assert(task?.agentId === id, "an agent knows a task that is not on it", { id, frameworkId, taskId });
+    assert(task?.agentId === id, "an agent's index lists a task that is not on the agent", {
+      id,
+      frameworkId,
+      taskId,
+    });
   }
   checkVolumes(agent);
   const remote = state.allocator.agents.get(id)?.remote;
-  assert(remote === isRemote(state, agent.spec), "remote follows from the regions", { id });
+  assert(remote === isRemote(state, agent.spec), "an agent's remote flag does not match its region", { id });
   checkHoldings(state, agent);
   checkOptimistic(state, agent);
 }
 
-/** Nothing is offered or used twice, and the allocator counts the same. */
-/** What the agent is told of its volumes is what its resources say. */
+/** Checks that the volume list sent to the agent matches its resources. */
 function checkVolumes(agent: Agent): void {
   const { id, volumes = [] } = agent;
   const found = volumesIn(totalOf(agent)).map(keyOf).sort();
   assert(
     equalTexts(volumes.map(keyOf).sort(), found),
-    "an agent's volumes are others than its resources say",
+    "an agent's volume list does not match its resources",
     {
       id,
       volumes,
@@ -285,23 +328,29 @@ function checkHoldings(state: ClusterState, agent: Agent): void {
     holdings.map(({ resources }) => resources),
   );
   const total = state.allocator.agents.get(agent.id)?.total ?? NO_RESOURCES;
-  assert(equal(total, totalOf(agent)), "the allocator counts other resources", { id: agent.id });
-  assert(left !== null, "more is offered and used than the agent has", { id: agent.id });
+  assert(equal(total, totalOf(agent)), "the allocator has a different total for the agent", { id: agent.id });
+  assert(left !== null, "offered and used resources exceed the agent's total", { id: agent.id });
   const byClient = new Map<string, Resources>();
   for (const { frameworkId, role, resources } of holdings) {
     const key = JSON.stringify([frameworkId, role]);
     byClient.set(key, add(byClient.get(key) ?? NO_RESOURCES, resources));
   }
   const counted = countedOn(state, agent.id);
-  assert(counted.size === byClient.size, "the allocator counts other clients", { id: agent.id });
+  assert(counted.size === byClient.size, "the allocator has different clients on the agent", {
+    id: agent.id,
+  });
   for (const [key, resources] of byClient) {
-    assert(equal(counted.get(key) ?? NO_RESOURCES, resources), "the allocator counts otherwise", { key });
+    assert(
+      equal(counted.get(key) ?? NO_RESOURCES, resources),
+      "the allocator has a different allocation for the client",
+      { key },
+    );
   }
 }
 
 /**
- * What frameworks have of an agent by optimistic offers is used by nobody, and fits together with what the same framework
- * has by others: it may use them all in one call.
+ * Checks that optimistic offers contain no used resources and do not overlap the framework's other offers on the agent,
+ * because the framework may accept them all in one call.
  */
 function checkOptimistic(state: ClusterState, agent: Agent): void {
   const offers = [...agent.offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
@@ -309,7 +358,10 @@ function checkOptimistic(state: ClusterState, agent: Agent): void {
   for (const frameworkId of frameworkIds) {
     const own = offers.filter((offer) => offer.frameworkId === frameworkId).map(({ resources }) => resources);
     const left = leftOf(totalOf(agent), [...usesOf(state, agent), ...own].map(exclusiveOf));
-    assert(left !== null, "a framework is shown what it has or somebody uses", { id: agent.id, frameworkId });
+    assert(left !== null, "an optimistic offer overlaps used resources or the framework's other offers", {
+      id: agent.id,
+      frameworkId,
+    });
   }
 }
 
@@ -329,7 +381,9 @@ function* holdingsOn(state: ClusterState, agent: Agent): Generator<Holding> {
   }
   for (const offerId of agent.offers.keys()) {
     const offer = state.offers.get(offerId);
-    assert(offer?.agentId === agent.id, "an agent knows an offer that is not of it", { offerId });
+    assert(offer?.agentId === agent.id, "an agent's index lists an offer that is not for the agent", {
+      offerId,
+    });
     if (offer.optimistic !== true) yield offer;
   }
 }
@@ -346,12 +400,19 @@ function countedOn(state: ClusterState, agentId: AgentId): Map<string, Resources
 
 function checkOffers(state: ClusterState): void {
   for (const { id, frameworkId, agentId } of state.offers.values()) {
-    assert(state.frameworks.get(frameworkId)?.offers.has(id) === true, "an offer to nobody", { id });
-    assert(state.agents.get(agentId)?.offers.has(id) === true, "an offer of nothing", { id });
+    assert(
+      state.frameworks.get(frameworkId)?.offers.has(id) === true,
+      "an offer is missing from its framework",
+      { id },
+    );
+    assert(state.agents.get(agentId)?.offers.has(id) === true, "an offer is missing from its agent", { id });
   }
   const isOptimistic = state.policy.optimisticAfterMs !== null;
   for (const { live, frameworkId, waitsSince } of state.allocator.clients.values()) {
     const isRight = (waitsSince !== null) === (live && isOptimistic);
-    assert(isRight, "who competes waits since some time", { frameworkId, waitsSince });
+    assert(isRight, "waitsSince must be set exactly for live clients while optimistic offers are enabled", {
+      frameworkId,
+      waitsSince,
+    });
   }
 }

@@ -1,5 +1,5 @@
-// Log entries as bytes: format version, the times, events. Decoding is total: damage, an unknown format and an
-// unknown kind of event are values that say what is wrong and which version is needed.
+// Encodes and decodes log entries: format version, timestamps, events. Decoding never throws. Corruption, unsupported
+// formats and unknown event kinds are returned as errors.
 import { asWallMillis, type Millis, type WallMillis } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
@@ -11,11 +11,11 @@ import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./migrations/index.ts";
 
-/** What one Raft entry holds. */
+/** The payload of one Raft entry. */
 export interface Entry {
-  /** On the cluster's own clock, by which all that lasts is measured. */
+  /** Cluster time, which all durations and deadlines use. */
   readonly time: Millis;
-  /** What the leader's wall clock said. */
+  /** The leader's wall-clock time. */
   readonly wall: WallMillis;
   readonly events: readonly Event[];
 }
@@ -36,13 +36,16 @@ export type DecodeError =
       readonly message: string;
     };
 
-/** An entry with statuses in rows begins with it, which no packed list does; then u32 bytes of the packed part, big-endian. */
+/**
+ * First byte of an entry with status rows; no msgpack array starts with it. A big-endian u32 length of the packed part
+ * follows.
+ */
 const ROWS_TAG = 0x53;
 const ROWS_HEAD_BYTES = 5;
-/** At most what a status takes in an entry beside its bytes, its three ids and its uuid. */
+/** Maximum size of a status row, excluding its payload, three ids and uuid. */
 const ROW_BYTES_MAX = 128;
 
-/** @param format the one in force after these events (ClusterState.format): an older one has no room for the wall time */
+/** @param format ClusterState.format after these events. Format 3 does not store the wall-clock time. */
 export function encodeEntry({ time, wall, events }: Entry, format: number): Uint8Array {
   const items = launchesTogether(events);
   const head = format < WALL_TIME_SINCE ? [format, time] : [format, time, wall - time];
@@ -66,7 +69,7 @@ function encodeRows(head: readonly number[], { items, names, cells, bodies }: St
   return bytes;
 }
 
-/** How many bytes the events add to an entry at most. */
+/** Returns an upper bound on the bytes that the events add to an entry. */
 export function eventsBytesAtMost(events: readonly Event[]): number {
   let bytes = 0;
   for (const event of events) {
@@ -81,21 +84,21 @@ export function eventsBytesAtMost(events: readonly Event[]): number {
   return bytes;
 }
 
-/** Statuses in rows are views of the entry's bytes. */
+/** Statuses stored as rows are returned as views of `bytes`, not copies. */
 export function decodeEntry(bytes: Uint8Array): Result<Entry, DecodeError> {
   return bytes[0] === ROWS_TAG ? decodeRows(bytes) : decodePacked(bytes);
 }
 
 function decodeRows(bytes: Uint8Array): Result<Entry, DecodeError> {
-  if (bytes.length < ROWS_HEAD_BYTES) return err(malformed("it ends within its head"));
+  if (bytes.length < ROWS_HEAD_BYTES) return err(malformed("the entry's header is truncated"));
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
   const end = ROWS_HEAD_BYTES + length;
-  if (end > bytes.length) return err(malformed("it ends within its packed part"));
+  if (end > bytes.length) return err(malformed("the entry's packed part is truncated"));
   const unpacked = unpackTimed(bytes.subarray(ROWS_HEAD_BYTES, end), 3);
   if (!unpacked.ok) return unpacked;
   const { times, rest } = unpacked.value;
   const events = eventsOfRows(rest, bytes.subarray(end), times.wall);
-  return events === null ? err(malformed("the rows of statuses are none")) : entryOf(times, events);
+  return events === null ? err(malformed("the entry's status rows are invalid")) : entryOf(times, events);
 }
 
 function decodePacked(bytes: Uint8Array): Result<Entry, DecodeError> {
@@ -107,14 +110,14 @@ function decodePacked(bytes: Uint8Array): Result<Entry, DecodeError> {
   return entryOf(times, events as readonly unknown[]);
 }
 
-/** What stands in front of an entry's events. */
+/** The fields that precede an entry's events. */
 interface Times {
   readonly version: number;
   readonly time: Millis;
   readonly wall: WallMillis;
 }
 
-/** @param length of what follows the times */
+/** @param length number of elements after the timestamps */
 function unpackTimed(
   bytes: Uint8Array,
   length: number,
@@ -137,7 +140,7 @@ function entryOf({ version, time, wall }: Times, events: readonly unknown[]): Re
   for (const raw of events) {
     if (isLaunches(raw)) {
       const launched = separateLaunches(raw);
-      if (launched === null) return err(malformed("launches that are written together are not whole"));
+      if (launched === null) return err(malformed("a batch of launches is invalid"));
       pushAll(decoded, launched);
       continue;
     }
@@ -148,7 +151,10 @@ function entryOf({ version, time, wall }: Times, events: readonly unknown[]): Re
   return ok({ time, wall, events: decoded });
 }
 
-/** The parts of a packed array after the version that it begins with. @param lengthOf the array, by the version */
+/**
+ * Unpacks an array and splits off its leading format version.
+ * @param lengthOf returns the expected array length for a version
+ */
 function unpackVersioned(
   bytes: Uint8Array,
   lengthOf: (version: number) => number,
@@ -161,12 +167,13 @@ function unpackVersioned(
   }
   const [version, ...parts] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (typeof version !== "number" || !Number.isSafeInteger(version) || version < 1) {
-    return err(malformed("it does not begin with a format version"));
+    return err(malformed("the entry does not start with a format version"));
   }
   const unsupported = validateFormat(version);
   if (unsupported !== null) return err(unsupported);
   const length = lengthOf(version);
-  if (parts.length !== length - 1) return err(malformed(`it has ${parts.length + 1} parts, not ${length}`));
+  if (parts.length !== length - 1)
+    return err(malformed(`the entry has ${parts.length + 1} parts, expected ${length}`));
   return ok({ version, parts });
 }
 

@@ -1,5 +1,5 @@
-// What comes in, already parsed and validated for form: API calls, agents' messages, timers. Whether a command may be
-// carried out is for `decide`. The context brings time and ids, so that deciding reads no clock and draws no number.
+// Commands are the state machine's input: API calls, agent messages and timers, already parsed and syntactically
+// validated. `decide` accepts or rejects them. Time and ids come from the context, so `decide` is deterministic.
 
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources.ts";
@@ -40,50 +40,52 @@ import type { Policy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export interface Context {
-  /** The cluster's own clock: for all that lasts. */
+  /** Cluster time, for durations and deadlines. */
   readonly now: Millis;
-  /** For people: what the time was when something happened. */
+  /** Wall-clock time, for timestamps that users see. */
   readonly wall: WallMillis;
-  /** For the founding of a new cluster only. */
+  /** Used only when bootstrapping a new cluster. */
   readonly newClusterId: ClusterId;
   readonly settings: Settings;
   /**
-   * Spares an allocation cycle what an earlier one has worked out. It changes no decision, unless it bounds the work of
-   * a cycle: then agents that a cycle does not come to are left to later ones.
+   * Caches constraint results across allocation cycles. It does not affect decisions unless it limits a cycle's work,
+   * in which case the remaining agents are left to later cycles.
    */
   readonly constraintCache?: ConstraintCache;
-  /** Cuts allocation cycles into slices, each an `allocate`. Without it each is a cycle of its own that begins anew. */
+  /**
+   * Splits allocation cycles into slices, one per `allocate` command. Without it, each `allocate` runs a full cycle.
+   */
   readonly cycles?: SlicedCycles;
 }
 
-/** What the operator sets by flags, and events hold the outcome of; only the leader's counts. See also policy.ts. */
+/** Settings from the master's flags. Only the leader's apply, and events record their outcome. See also policy.ts. */
 export interface Settings {
-  /** How long a framework may take to come back after a change of leader, at least. Milliseconds. */
+  /** Minimum time that a framework gets to resubscribe after a leader change, in milliseconds. */
   readonly frameworkReconnectMs: number;
-  /** How long a disconnected agent is waited for before it is unreachable (as in Mesos: 5 pings of 15 s). Milliseconds. */
+  /** Time until a disconnected agent is marked unreachable, in milliseconds (Mesos: 5 pings of 15 s). */
   readonly agentReconnectMs: number;
-  /** Where this master stands; none if left out. */
+  /** This master's fault domain, if any. */
   readonly domain?: FaultDomain;
-  /** Agents without a domain are not admitted. */
+  /** Rejects agents that have no fault domain. */
   readonly requireAgentDomain?: boolean;
-  /** Set by a leader that finds that no weight was ever set. */
+  /** Applied by a new leader if no weight has ever been set. */
   readonly initialWeights?: readonly RoleWeight[];
 }
 
 export type Command = Wish & {
-  /** The principal of whoever wants it, where one is known: the events say so. */
+  /** The requesting principal, if known. It is recorded in the events. */
   readonly askedBy?: string;
 };
 
 type Wish =
-  /** With what its operator has set about offers; what the log says holds on if that is left out. */
+  /** A master has become leader. If `policy` is omitted, the logged policy stays in effect. */
   | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
-  /** The leader's operator has set something otherwise while it leads. */
+  /** The leader's offer policy was reconfigured. */
   | { readonly kind: "set-policy"; readonly policy: Policy }
   | Subscribe
   | UpdateFramework
   | { readonly kind: "disconnect-framework"; readonly frameworkId: FrameworkId; readonly streamId: StreamId }
-  /** `cause` is "teardown" unless given. */
+  /** `cause` defaults to "teardown". */
   | {
       readonly kind: "teardown";
       readonly frameworkId: FrameworkId;
@@ -96,16 +98,16 @@ type Wish =
       readonly offerIds: readonly OfferId[];
       readonly refuseMs: number;
     }
-  /** What it answers to inverse offers. */
+  /** A framework's response to inverse offers. */
   | {
       readonly kind: "answer-inverse-offers";
       readonly frameworkId: FrameworkId;
       readonly offerIds: readonly OfferId[];
       readonly status: "ACCEPT" | "DECLINE";
-      /** How long it does not want to be asked again; 0 = at once. */
+      /** Time until the next inverse offer may be sent; 0 means immediately. */
       readonly refuseMs: number;
     }
-  /** Empty `roles` = all of the framework's. */
+  /** Empty `roles` means all of the framework's roles. */
   | { readonly kind: "revive"; readonly frameworkId: FrameworkId; readonly roles: readonly RoleName[] }
   | { readonly kind: "suppress"; readonly frameworkId: FrameworkId; readonly roles: readonly RoleName[] }
   | {
@@ -120,12 +122,12 @@ type Wish =
       readonly frameworkId: FrameworkId;
       readonly agentId: AgentId;
       readonly taskId: TaskId;
-      /** Lower-case hexadecimal. */
+      /** Lowercase hexadecimal. */
       readonly uuid: string;
     }
   /**
-   * Empty `tasks` = implicit. Changes nothing: answered by effects alone. `implicit` marks the rest of such a one:
-   * nothing is said of a task that has gone since.
+   * Read-only: produces only effects. Empty `tasks` means implicit reconciliation. `implicit` marks the continuation of
+   * an implicit reconciliation, which skips tasks that have been removed since.
    */
   | {
       readonly kind: "reconcile";
@@ -137,10 +139,10 @@ type Wish =
       readonly kind: "acknowledge-operation";
       readonly frameworkId: FrameworkId;
       readonly operationId: string;
-      /** Lower-case hexadecimal. */
+      /** Lowercase hexadecimal. */
       readonly uuid: string;
     }
-  /** Empty `operations` = implicit. Changes nothing: answered by effects alone. */
+  /** Read-only: produces only effects. Empty `operations` means implicit reconciliation. */
   | {
       readonly kind: "reconcile-operations";
       readonly frameworkId: FrameworkId;
@@ -166,7 +168,7 @@ type Wish =
   | { readonly kind: "disconnect-agent"; readonly agentId: AgentId; readonly connectionId: string }
   | { readonly kind: "unregister-agent"; readonly agentId: AgentId }
   | ({ readonly kind: "update-status"; readonly agentId: AgentId } & StatusUpdate)
-  /** Of a task that comes twice the first update counts; the agent sends the other one again. */
+  /** If a task appears twice, only its first update is applied. The agent retries the other. */
   | {
       readonly kind: "update-statuses";
       readonly agentId: AgentId;
@@ -190,7 +192,7 @@ type Wish =
   | { readonly kind: "deactivate-agent" | "reactivate-agent"; readonly agentId: AgentId }
   | { readonly kind: "drain-agent"; readonly agentId: AgentId; readonly config: DrainConfig }
   | MarkAgentGone
-  /** Each machine comes once, no window is empty. */
+  /** Machines are unique and no window is empty. */
   | { readonly kind: "update-maintenance-schedule"; readonly windows: readonly MaintenanceWindow[] }
   | StartMaintenance
   | { readonly kind: "stop-maintenance"; readonly machines: readonly MachineId[] }
@@ -203,14 +205,14 @@ type Wish =
   | ChangeStore
   | { readonly kind: "remove-store"; readonly store: StoreName }
   | { readonly kind: "revoke-token"; readonly tokenId: string }
-  /** Somebody has come with it, or it was signed just now. */
+  /** A client has presented the certificate, or it has just been issued. */
   | { readonly kind: "note-certificate"; readonly certificate: CertificateFacts }
   | { readonly kind: "revoke-certificate"; readonly certificate: CertificateFacts }
-  /** Whoever comes next as this agent is to be it, whatever its certificate. */
+  /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
-  /** All masters of the group can read it. */
+  /** All masters can read `format`. */
   | { readonly kind: "raise-format"; readonly format: number }
-  /** Deadlines that have passed become events. */
+  /** Turns expired deadlines into events. */
   | { readonly kind: "expire" }
   /** One allocation cycle, or a slice of one. */
   | { readonly kind: "allocate" }
@@ -218,52 +220,50 @@ type Wish =
 
 export interface Subscribe {
   readonly kind: "subscribe";
-  /** Null for a new framework; otherwise a resubscription, or one this cluster never saw (accepted, as in Mesos). */
+  /** Null for a new framework. An id that this cluster has never seen is accepted, as in Mesos. */
   readonly frameworkId: FrameworkId | null;
   readonly spec: FrameworkSpec;
   readonly suppressedRoles: readonly RoleName[];
-  /** None if left out. */
   readonly offerConstraints?: OfferConstraints;
   readonly streamId: StreamId;
 }
 
-/** All of it replaces what was. */
+/** Replaces the framework's spec, suppressed roles and offer constraints. */
 export interface UpdateFramework {
   readonly kind: "update-framework";
   readonly frameworkId: FrameworkId;
   readonly spec: FrameworkSpec;
   readonly suppressedRoles: readonly RoleName[];
-  /** None if left out. */
   readonly offerConstraints?: OfferConstraints;
 }
 
 export interface CreateToken {
   readonly kind: "create-token";
   readonly token: Omit<AccessToken, "createdAt" | "expiry">;
-  /** Null: until it is revoked. */
+  /** Null means valid until revoked. */
   readonly lifeMs: number | null;
 }
 
-/** Weights are within the allocator's bounds, roles are good names. */
+/** Weights and role names are already validated. */
 export interface UpdateWeights {
   readonly kind: "update-weights";
   readonly weights: readonly RoleWeight[];
 }
 
-/** Of a role that comes twice the last one counts. Amounts are within the allocator's bounds, roles are good names. */
+/** Amounts and role names are already validated. If a role appears twice, the last entry wins. */
 export interface UpdateQuotas {
   readonly kind: "update-quotas";
   readonly quotas: readonly { readonly role: RoleName; readonly quota: QuotaAmounts }[];
-  /** Neither the cluster's capacity nor what is consumed is looked at. */
+  /** Skips the checks against cluster capacity and current consumption. */
   readonly force: boolean;
 }
 
-/** What SET_QUOTA of old does: a first quota for a role, with the guarantees as limits. */
+/** The legacy SET_QUOTA call: sets a role's first quota, with limits equal to the guarantees. */
 export interface SetQuota {
   readonly kind: "set-quota";
   readonly role: RoleName;
   readonly guarantees: QuotaAmounts["guarantees"];
-  /** The cluster's capacity is not looked at. */
+  /** Skips the check against cluster capacity. */
   readonly force: boolean;
 }
 
@@ -272,7 +272,7 @@ export interface Accept {
   readonly frameworkId: FrameworkId;
   readonly offerIds: readonly OfferId[];
   readonly operations: readonly Operation[];
-  /** For what is not used. Milliseconds; 0 = no filter. */
+  /** Filter duration for unused resources, in milliseconds; 0 means no filter. */
   readonly refuseMs: number;
 }
 
@@ -280,59 +280,59 @@ export type Operation =
   | { readonly kind: "launch"; readonly operationId: string | null; readonly tasks: readonly TaskSpec[] }
   | LaunchGroup
   | Conversion
-  /** CREATE_DISK …: not there yet; refused in the way Mesos refuses an invalid one. */
+  /** Unimplemented operations such as CREATE_DISK. They are rejected as Mesos rejects an invalid operation. */
   | { readonly kind: "unsupported"; readonly type: string; readonly operationId: string | null };
 
-/** All tasks or none. */
+/** Launches a task group atomically. */
 export interface LaunchGroup {
   readonly kind: "launch-group";
   readonly operationId: string | null;
   /** `limitsEachTask`: see Executor. */
   readonly executor: NonNullable<TaskSpec["executor"]> & { readonly limitsEachTask: boolean };
-  /** The TaskInfos are without an executor. */
+  /** The TaskInfos have no executor. */
   readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources"> & {
     readonly wire: EncodedMessage;
   })[];
-  /** What the edge found wrong with it. */
+  /** Validation error found by the API layer. */
   readonly invalid: string | null;
-  /** What is wrong is that its framework may not do it. */
+  /** The error in `invalid` is an authorization failure. */
   readonly isForbidden?: true;
 }
 
 export type ResizeType = Exclude<OperationType, ConversionType>;
 
-/** RESERVE and CREATE name what is to be, UNRESERVE and DESTROY what is. */
+/** For RESERVE and CREATE, `resources` is the result. For UNRESERVE and DESTROY, it is the input. */
 export interface Conversion {
   readonly kind: "convert";
   readonly type: OperationType;
   readonly operationId: string | null;
   readonly resources: Resources;
   /**
-   * What becomes of it what the resources name: what is to be reserved otherwise, with the reservations that it has, or a
-   * volume that is to have another size, and what is added to it. Null where it follows from the resources.
+   * The input that is converted into `resources`: the currently reserved resources when a reservation changes, or the
+   * volume plus any added disk when a volume is resized. Null if it can be derived from `resources`.
    */
   readonly source: Resources | null;
-  /** What the edge found wrong with it. */
+  /** Validation error found by the API layer. */
   readonly invalid: string | null;
 }
 
-/** An operator says that the agent never comes back. */
+/** An operator declares that the agent will never return. */
 export interface MarkAgentGone {
   readonly kind: "mark-agent-gone";
   readonly agentId: AgentId;
   readonly begun?: AgentsEnd;
 }
 
-/** Each machine comes once, and there is one. */
+/** `machines` is non-empty and has no duplicates. */
 export interface StartMaintenance {
   readonly kind: "start-maintenance";
   readonly machines: readonly MachineId[];
   readonly begun?: AgentsEnd;
 }
 
-/** Tasks were ended in entries before this command. */
+/** Progress of an agent removal whose tasks were partly terminated in earlier log entries. */
 export interface AgentsEnd {
-  /** Of the agent whose tasks are not all ended, before it counted as disconnected. */
+  /** The former connection of the agent whose tasks are partly terminated, which now counts as disconnected. */
   readonly connectionId: string | null;
 }
 
@@ -343,7 +343,7 @@ export interface Operate {
   readonly operation: Conversion;
 }
 
-/** A TaskInfo, read once at the edge. */
+/** A TaskInfo as parsed by the API layer. */
 export interface TaskSpec {
   readonly taskId: TaskId;
   readonly name: string;
@@ -355,11 +355,11 @@ export interface TaskSpec {
     readonly wire: Opaque;
   } | null;
   readonly hasCommand: boolean;
-  /** What the edge found wrong with the task by itself (bad id, negative resource …): it ends as TASK_ERROR. */
+  /** Validation error found by the API layer, such as a bad id or a negative resource. The task gets TASK_ERROR. */
   readonly invalid: string | null;
-  /** True when the fault makes every task of the same LAUNCH invalid. */
+  /** True if the error also invalidates every other task of the same LAUNCH. */
   readonly poisonsOperation: boolean;
-  /** What is wrong is that its framework may not do it. */
+  /** The error in `invalid` is an authorization failure. */
   readonly isForbidden?: true;
   readonly wire: StoredTaskInfo;
 }
@@ -367,24 +367,24 @@ export interface TaskSpec {
 export interface RegisterAgent {
   readonly kind: "register-agent";
   readonly agentId: AgentId | null;
-  /** It had the id on another machine, where the agent may still be. */
+  /** The id was used on another machine, where that agent may still be running. */
   readonly moved?: boolean;
-  /** The name on its certificate; left out if it has none. */
+  /** The name on the agent's certificate, if it has one. */
   readonly holder?: string;
   readonly spec: AgentSpec;
   readonly connectionId: string;
-  /** Every task that the agent has. */
+  /** All tasks that the agent reports. */
   readonly tasks: readonly {
     readonly frameworkId: FrameworkId;
     readonly taskId: TaskId;
     readonly state: TaskStateName;
   }[];
   readonly executors: readonly { readonly frameworkId: FrameworkId; readonly executorId: ExecutorId }[];
-  /** What the agent was when the cluster began to take its tasks back, in entries before this command. */
+  /** The agent's status before earlier log entries of this registration started to recover its tasks. */
   readonly begun?: { readonly wasUnreachable: boolean; readonly replacedConnectionId: string | null };
 }
 
-/** What is left to be said of a registration; decided by its maker only, right after the entry before. */
+/** Sends the remaining corrections of a registration. Only the leader issues it, directly after the previous entry. */
 export interface CorrectAgent {
   readonly kind: "correct-agent";
   readonly agentId: AgentId;
@@ -392,24 +392,29 @@ export interface CorrectAgent {
   readonly rest: AgentCorrections;
 }
 
-/** All or nothing. No key comes twice in `put` and `deleted`. */
+/** An atomic change. No key appears twice across `put` and `deleted`. */
 export interface ChangeStore {
   readonly kind: "change-store";
   readonly store: StoreName;
-  /** The versions that keys must have; 0: there is none. */
+  /** Preconditions: the version that each key must have. 0 means that the key must not exist. */
   readonly expect: readonly (readonly [key: string, version: number])[];
   readonly put: readonly StoreValue[];
   readonly deleted: readonly string[];
-  /** Carried out once however often it comes. */
+  /** Idempotency key. */
   readonly changeId?: string;
   readonly onBehalfOf?: readonly UserRequest[];
-  /** The store is to go with this framework. */
+  /** Removes the store when this framework is removed. */
   readonly frameworkId?: FrameworkId;
-  /** What nobody owns that was known is the owner's from now on: nobody comes without a name any more. */
+  /**
+   * Transfers the unowned store of this name to the owner. Set once the cluster no longer accepts anonymous clients.
+   */
   readonly adopts?: boolean;
 }
 
-/** Why a command was refused; the api maps codes to statuses and texts to bodies. Nothing has changed. */
+/**
+ * The reason for rejecting a command; the state is unchanged. The API maps `code` to an HTTP status and `message` to
+ * the body.
+ */
 export interface Rejection {
   readonly code:
     | "framework-unknown"
@@ -418,34 +423,34 @@ export interface Rejection {
     | "subscription-invalid"
     | "agent-unknown"
     | "agent-gone"
-    /** It is not in the state in which that can be done. */
+    /** The agent's current state does not allow the call. */
     | "agent-state-conflict"
-    /** There is no agent to be marked as gone. */
+    /** The agent to be marked gone does not exist. */
     | "agent-not-found"
-    /** Agents of the machine are kept away. */
+    /** The agent's machine is down for maintenance. */
     | "machine-down"
     | "maintenance-refused"
-    /** It cannot be admitted: a bad id, or a bound of the cluster is reached. */
+    /** The agent has an invalid id, or a cluster limit is reached. */
     | "agent-refused"
-    /** It must not register as things are, and may try again: what runs on it goes on. */
+    /** The agent cannot register now but may retry. Its tasks keep running. */
     | "agent-not-admitted"
-    /** Whatever there is on the agent. */
+    /** The operation is invalid regardless of the agent's resources. */
     | "operation-invalid"
-    /** What it needs is not free, nor would it be if offers were rescinded. */
+    /** The required resources are not free, even after rescinding offers. */
     | "operation-conflict"
-    /** It would lead to an event that some master of the group cannot read yet. */
+    /** The command would produce an event that an older master cannot read. */
     | "masters-too-old"
-    /** A bound of the cluster is reached. */
+    /** A cluster limit is reached. */
     | "weights-refused"
     | "quota-refused"
-    /** The cluster has less than is to be guaranteed. */
+    /** The guarantees exceed the cluster's capacity. */
     | "quota-beyond-capacity"
     | "token-refused"
     | "token-unknown"
     | "certificate-refused"
-    /** `keys` have other versions. */
+    /** The versions of `keys` do not match the preconditions. */
     | "store-conflict"
-    /** A bound of its owner, or of the cluster, is reached. */
+    /** A per-owner or cluster limit is reached. */
     | "store-full"
     | "store-unknown";
   readonly message: string;
@@ -456,6 +461,6 @@ export interface StatusUpdate {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly status: TaskStatus;
-  /** May be ahead of the status. */
+  /** May be newer than `status`. */
   readonly latestState: TaskStateName;
 }

@@ -1,5 +1,6 @@
-// Whether a command may be carried out, and which events that makes. Pure: it reads the state and never changes it; time
-// and ids come in the context. The events of one command are decided against the state before the first of them.
+// Validates a command against the state and returns the resulting events. `decide` is pure: it never changes the state,
+// and time and ids come from the context. All events of a command are decided against the state before the first of
+// them.
 import { allocate } from "../allocator/index.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
@@ -84,7 +85,7 @@ type OperatorCommand = Extract<
   }
 >;
 
-/** @returns events to be applied in this order and logged in one entry, or why the command is refused */
+/** Returns the events to apply in order and log as one entry, or a rejection. */
 export function decide(state: ClusterState, command: Command, context: Context): Decision {
   return refusedUnlessReadable(state, signed(state, command.askedBy, decideNow(state, command, context)));
 }
@@ -146,7 +147,7 @@ function decideNow(state: ClusterState, command: Command, context: Context): Dec
   }
 }
 
-/** What an agent says, or else an operator. */
+/** Handles agent commands and passes the rest to `decideForOperator`. */
 function decideForAgent(
   state: ClusterState,
   command: AgentCommand | OperatorCommand,
@@ -174,7 +175,6 @@ function decideForAgent(
   }
 }
 
-/** What an operator asks for. */
 function decideForOperator(state: ClusterState, command: OperatorCommand, context: Context): Decision {
   switch (command.kind) {
     case "deactivate-agent":

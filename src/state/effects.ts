@@ -1,6 +1,6 @@
-// What the leader does after an entry is committed: messages to frameworks, agents and operators, as data. An effect
-// holds copies of what it tells, for the state moves on before it is sent. Each is idempotent at its receiver or
-// carries an id, so that a new leader may issue it again. How it looks on the wire is the api's business.
+// Effects describe, as data, the messages that the leader sends to frameworks, agents and operators after an entry is
+// committed. They hold copies, because the state changes before they are sent. Each is idempotent or carries an id, so
+// a new leader may resend it. The API layer defines the wire format.
 import type { StoredTaskInfo } from "../kernel/encoded.ts";
 import type {
   AgentId,
@@ -27,15 +27,18 @@ import type { RecentChange } from "./stores.ts";
 
 export type Effect =
   | { readonly to: "framework"; readonly frameworkId: FrameworkId; readonly event: FrameworkEvent }
-  /** Ends a stream: with an ERROR event first if there is a message. Addressed by stream, so an older one can be meant. */
+  /**
+   * Closes a stream, after an ERROR event if `error` is set. Addressed by stream id, so it can target a replaced
+   * stream.
+   */
   | { readonly to: "stream"; readonly streamId: StreamId; readonly error: string | null }
   | { readonly to: "agent"; readonly agentId: AgentId; readonly message: AgentMessage }
-  /** All that are connected are told of a certificate that holds no more. */
+  /** Notifies all connected agents of a revoked certificate. */
   | { readonly to: "agents"; readonly revoked: string }
-  /** The agent connected anew: the older connection is to be closed. */
+  /** Addressed by connection id, so it can close an agent's replaced connection. */
   | { readonly to: "connection"; readonly connectionId: string; readonly message: ConnectionMessage }
   | { readonly to: "operators"; readonly event: OperatorEvent }
-  /** Whoever watches the store; null: it is no longer what it was, and is to be looked at anew. */
+  /** Notifies a store's watchers. A null `change` means that they must reload the store. */
   | { readonly to: "watchers"; readonly storeId: string; readonly change: RecentChange | null };
 
 export type FrameworkEvent =
@@ -47,13 +50,13 @@ export type FrameworkEvent =
   | {
       readonly kind: "update";
       readonly status: TaskStatus;
-      /** From which health, checks and container are taken over: the newest status that the framework has been sent. */
+      /** The last status sent to the framework. Health, check and container status are copied from it. */
       readonly before?: TaskStatus;
       readonly taskId: TaskId;
       readonly agentId: AgentId | null;
-      /** The framework has asked for it. */
+      /** A response to reconciliation. */
       readonly reconciled?: true;
-      /** The agent said it again, since nobody has acknowledged it; it will say it once more. */
+      /** The agent retried an unacknowledged update and will retry again. */
       readonly repeated?: true;
     }
   | {
@@ -68,15 +71,15 @@ export type FrameworkEvent =
       readonly executorId: ExecutorId | null;
       readonly waitStatus: number | null;
     }
-  /** With a uuid it is to be acknowledged. */
+  /** Must be acknowledged if it has a uuid. */
   | {
       readonly kind: "operation-finished";
       readonly operationId: string;
       readonly agentId: AgentId;
-      /** Lower-case hexadecimal. */
+      /** Lowercase hexadecimal. */
       readonly uuid: string | null;
     }
-  /** The answer to a reconciliation of one that is not waited for. */
+  /** The reconciliation response for an operation that is not pending. */
   | {
       readonly kind: "operation-unknown";
       readonly operationId: string;
@@ -86,15 +89,15 @@ export type FrameworkEvent =
     }
   | { readonly kind: "operation-error"; readonly operationId: string; readonly message: string };
 
-/** An offer with what the framework must know of the agent. */
+/** An offer with the agent details that the framework needs. */
 export interface OfferView {
   readonly offer: Offer;
   readonly agent: AgentSpec;
-  /** Custom executors of the framework that live on the agent. */
+  /** The framework's custom executors on the agent. */
   readonly executorIds: readonly ExecutorId[];
-  /** For a framework without MULTI_ROLE the allocation role is left out. */
+  /** If false, the allocation role is omitted. */
   readonly multiRole: boolean;
-  /** When the agent's machine is to be down; null if nothing is planned. */
+  /** The machine's scheduled maintenance, or null. */
   readonly unavailability: Unavailability | null;
 }
 
@@ -112,16 +115,16 @@ export type AgentMessage =
       readonly frameworkId: FrameworkId;
       readonly framework: FrameworkSpec;
       readonly task: StoredTaskInfo;
-      /** To which the resources of an encoded TaskInfo are allocated. */
+      /** The allocation role for the resources of an encoded TaskInfo. */
       readonly role: RoleName;
     }
   | {
       readonly kind: "run-group";
       readonly frameworkId: FrameworkId;
       readonly framework: FrameworkSpec;
-      /** The ExecutorInfo, filled in. */
+      /** The ExecutorInfo with allocation_info and framework_id filled in. */
       readonly executor: Opaque;
-      /** The executor lives on the agent. */
+      /** The executor is already running on the agent. */
       readonly joinsExecutor: boolean;
       readonly tasks: readonly StoredTaskInfo[];
       /** As in `run`. */
@@ -137,7 +140,7 @@ export type AgentMessage =
       readonly kind: "acknowledge";
       readonly frameworkId: FrameworkId;
       readonly taskId: TaskId;
-      /** Lower-case hexadecimal. */
+      /** Lowercase hexadecimal. */
       readonly uuid: string;
     }
   | {
@@ -148,25 +151,25 @@ export type AgentMessage =
     }
   | { readonly kind: "shutdown-executor"; readonly frameworkId: FrameworkId; readonly executorId: ExecutorId }
   | { readonly kind: "shutdown-framework"; readonly frameworkId: FrameworkId }
-  /** All that it is to have. `registeredAt`: since when the cluster knows it. */
+  /** The complete list of the agent's persistent volumes. `registeredAt` is the time of its first registration. */
   | {
       readonly kind: "volumes";
       readonly agentId: AgentId;
       readonly registeredAt: Millis;
-      /** Events applied before their last change; 0 if there never were any. */
+      /** The event count at the last change of the volumes; 0 if the agent never had any. */
       readonly asOf: number;
       readonly volumes: readonly AgentVolume[];
     }
-  /** All tasks are to end, and none is taken any more; null = an end of that. */
+  /** Kill all tasks and accept no new ones. A null `config` ends the drain. */
   | { readonly kind: "drain"; readonly config: DrainConfig | null };
 
 export type ConnectionMessage =
-  /** `drain` if it drains or has drained. */
+  /** `drain` is set if the agent is draining or drained. */
   | { readonly kind: "registered"; readonly agentId: AgentId; readonly drain?: DrainConfig }
   | { readonly kind: "replaced" }
   | { readonly kind: "shutdown"; readonly message: string };
 
-/** For the operator's event stream. */
+/** Events of the operator API's event stream. */
 export type OperatorEvent =
   | {
       readonly kind: "task-added";

@@ -1,6 +1,5 @@
-// What has happened: the log's content. Every event is a fact in the past tense and says all that `evolve` needs, so
-// that settings and clocks of the day are never asked again: deadlines stand in the events that set them. A new kind or
-// a changed field needs a new format version (codec.ts).
+// Events are the content of the log. Each is a fact in the past tense and carries everything `evolve` needs, including
+// deadlines, so replay never reads settings or clocks. A new kind or a changed field needs a new format version.
 
 import type { Resources } from "../allocator/resources.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
@@ -40,7 +39,7 @@ import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export type Event = Fact & {
-  /** The principal that an operator or a framework had when it asked for this. Since format 5. */
+  /** The principal of the operator or framework that requested this. Since format 5. */
   readonly askedBy?: string;
 };
 
@@ -58,52 +57,52 @@ type Fact =
   | TokenEvent
   | CertificateEvent
   | StoreEvent
-  /** Of a role that comes twice the last one counts. */
+  /** If a role appears twice, the last entry wins. */
   | { readonly kind: "WeightsUpdated"; readonly weights: readonly RoleWeight[] }
-  /** Of a role that comes twice the last one counts. */
+  /** If a role appears twice, the last entry wins. */
   | { readonly kind: "QuotasUpdated"; readonly quotas: readonly RoleQuota[] }
-  /** Settings that are now others than before. Since format 3. */
+  /** Holds only the settings that changed. */
   | { readonly kind: "PolicyChanged"; readonly changes: RecordedPolicy }
   | { readonly kind: "FiltersExpired"; readonly until: Millis }
   | { readonly kind: "DigestRecorded"; readonly index: LogIndex; readonly digest: string };
 
-/** By which callers of the API may show who they are. Since format 5. */
+/** Access tokens for API clients. Since format 5. */
 export type TokenEvent =
-  /** Those that have expired by then are forgotten. */
+  /** Also removes all expired tokens. */
   | { readonly kind: "TokenCreated"; readonly token: AccessToken }
   | { readonly kind: "TokenRevoked"; readonly tokenId: string };
 
-/** Certificates by which callers and agents are known. Since format 6. */
+/** Client and agent certificates. Since format 6. */
 export type CertificateEvent =
-  /** Somebody has come with it for the first time, or it was signed. */
+  /** The certificate was issued, or presented for the first time. */
   | { readonly kind: "CertificateSeen"; readonly certificate: CertificateFacts }
-  /** It may be one that nobody has come with. */
+  /** The certificate may never have been presented. */
   | { readonly kind: "CertificateRevoked"; readonly certificate: CertificateFacts }
-  /** From now on the agent's id belongs to the certificates with this name. */
+  /** Binds the agent id to certificates with the name `holder`. */
   | { readonly kind: "AgentClaimed"; readonly agentId: AgentId; readonly holder: string }
-  /** It is anybody's who comes next. */
+  /** Unbinds the agent id, so that the next agent to register with it claims it. */
   | { readonly kind: "AgentReleased"; readonly agentId: AgentId };
 
-/** What frameworks keep in the cluster. Since format 5. */
+/** Frameworks' key-value stores. Since format 5. */
 export type StoreEvent =
   | StoreChanged
-  /** With all that is in it. */
+  /** Removes the store with all its entries. */
   | { readonly kind: "StoreRemoved"; readonly store: StoreName }
-  /** It was kept by nobody that was known, and is this owner's from now on, who had none of that name. */
+  /** Transfers an unowned store to this owner, who had no store of that name. */
   | { readonly kind: "StoreAdopted"; readonly store: StoreName };
 
-/** What it puts has the number of this event as its version. No key comes twice. */
+/** The written keys get this event's number as their version. No key appears twice. */
 export interface StoreChanged {
   readonly kind: "StoreChanged";
   readonly store: StoreName;
   readonly put: readonly StoreValue[];
-  /** Of keys that there were. */
+  /** Only keys that existed. */
   readonly deleted: readonly string[];
-  /** By which its maker knows it, and may ask for it again. */
+  /** The client's idempotency key. */
   readonly changeId?: string;
-  /** Since format 7: the requests of the framework's users that led to it. */
+  /** The requests of the framework's users that caused the change. Since format 7. */
   readonly onBehalfOf?: readonly UserRequest[];
-  /** With which the store goes from now on. */
+  /** From now on, the store is removed with this framework. */
   readonly frameworkId?: FrameworkId;
 }
 
@@ -115,11 +114,11 @@ export interface RoleWeight {
 
 export interface RoleQuota {
   readonly role: RoleName;
-  /** Null takes it away; one without amounts stays on record. */
+  /** Null removes the quota. A quota without amounts is still stored. */
   readonly quota: QuotaAmounts | null;
 }
 
-/** Thousandths by name, in the order of the names; each guarantee is within its limit. */
+/** Thousandths per resource name, sorted by name. No guarantee exceeds its limit. */
 export interface QuotaAmounts {
   readonly guarantees: readonly (readonly [string, number])[];
   readonly limits: readonly (readonly [string, number])[];
@@ -130,19 +129,22 @@ export type EventOf<Kind extends Event["kind"]> = Extract<Event, { readonly kind
 export type ClusterEvent =
   | { readonly kind: "ClusterFounded"; readonly clusterId: ClusterId }
   | LeaderElected
-  /** All masters of the group can read this format: the log goes on in it, beginning with this entry. Since format 4. */
+  /** All masters can read this format, and the log uses it from this entry on. Since format 4. */
   | { readonly kind: "FormatRaised"; readonly format: number };
 
-/** Streams and agent connections of the former leader are gone: all are disconnected, and their offers are no more. */
+/**
+ * Connections to the previous leader are lost, so all frameworks and agents become disconnected and all offers are
+ * removed.
+ */
 export interface LeaderElected {
   readonly kind: "LeaderElected";
   readonly memberId: MemberId;
   readonly term: Term;
-  /** No framework is removed before this, nor before its own failover timeout from now has passed. */
+  /** A framework is removed no earlier than this, and no earlier than its own failover timeout from now. */
   readonly frameworkDeadline: Millis;
-  /** No agent becomes unreachable before this. */
+  /** No agent is marked unreachable before this. */
   readonly agentDeadline: Millis;
-  /** Where the leader stands: agents of other regions are remote. Left out if it has none. Since format 3. */
+  /** The leader's fault domain, if any. Agents in other regions are remote. */
   readonly domain?: FaultDomain;
 }
 
@@ -156,7 +158,7 @@ export type FrameworkLifeEvent =
       readonly deadline: Millis;
     }
   | FrameworkRemoved
-  /** `roles` is never empty: "all" has been spelled out. */
+  /** `roles` is never empty: "all roles" has been expanded. */
   | {
       readonly kind: "FrameworkSuppressed";
       readonly frameworkId: FrameworkId;
@@ -171,24 +173,22 @@ export type FrameworkLifeEvent =
 export interface FrameworkSubscribed {
   readonly kind: "FrameworkSubscribed";
   readonly frameworkId: FrameworkId;
-  /** True when the cluster gave the id: the counter moves on. */
+  /** True if the cluster generated the id, which advances its id counter. */
   readonly minted: boolean;
   readonly spec: FrameworkSpec;
   readonly suppressedRoles: readonly RoleName[];
-  /** None if left out. */
   readonly offerConstraints?: OfferConstraints;
   readonly streamId: StreamId;
-  /** The stream that this one takes over; null if there was none. */
+  /** The stream that this subscription replaces, or null. */
   readonly replacedStreamId: StreamId | null;
 }
 
-/** What it says of itself is replaced. Offers in roles that it has left were rescinded before. Since format 2. */
+/** Replaces the framework's spec. Offers in the roles that it left are rescinded by an earlier event. */
 export interface FrameworkUpdated {
   readonly kind: "FrameworkUpdated";
   readonly frameworkId: FrameworkId;
   readonly spec: FrameworkSpec;
   readonly suppressedRoles: readonly RoleName[];
-  /** None if left out. */
   readonly offerConstraints?: OfferConstraints;
 }
 
@@ -196,9 +196,9 @@ export interface FrameworkRemoved {
   readonly kind: "FrameworkRemoved";
   readonly frameworkId: FrameworkId;
   readonly cause: "teardown" | "failover-timeout";
-  /** The stream to be closed, if it was connected. */
+  /** The stream to close, if the framework was connected. */
   readonly streamId: StreamId | null;
-  /** Agents with tasks or executors of the framework, to be told to shut it down. */
+  /** Agents that have tasks or executors of the framework and must shut them down. */
   readonly agentIds: readonly AgentId[];
 }
 
@@ -218,14 +218,14 @@ export type AgentLifeEvent =
       readonly connectionId: string;
       readonly deadline: Millis;
     }
-  /** Its tasks have been reported by TaskUnreachable events before this one. `expiry`: when it is forgotten. */
+  /** Follows the TaskUnreachable events of its tasks. The agent is removed at `expiry`. */
   | { readonly kind: "AgentUnreachable"; readonly agentId: AgentId; readonly expiry: Millis }
   | AgentRemoved
-  /** More of what AgentRegistered or AgentReregistered began to say, in the entries right after it. Since format 3. */
+  /** Continues the corrections of an AgentRegistered or AgentReregistered in the entries directly after it. */
   | ({ readonly kind: "AgentCorrected"; readonly agentId: AgentId } & AgentCorrections)
   /**
-   * Of an agent that is about to be removed, the first so many of its tasks count as completed, and the first so many of its
-   * executors are gone: all of them would be too much for one event. Since format 3.
+   * Completes the first `tasks` tasks and removes the first `executors` executors of an agent that is about to be
+   * removed, when there are too many for one event.
    */
   | {
       readonly kind: "AgentHistoryForgotten";
@@ -238,35 +238,37 @@ export interface AgentRemoved {
   readonly kind: "AgentRemoved";
   readonly agentId: AgentId;
   readonly cause: "unregistered" | "gone" | "maintenance" | "expired";
-  /** Of an agent that must be told to shut down; left out if there is none. */
+  /** The connection to send the shutdown to, if any. */
   readonly connectionId?: string;
 }
 
-/** Whether an agent is offered, as operators say. Its offers were rescinded before. Since format 3. */
+/**
+ * Operator actions that take an agent out of allocation or put it back. Its offers are rescinded by an earlier event.
+ */
 export type AgentAvailabilityEvent =
   | { readonly kind: "AgentDeactivated"; readonly agentId: AgentId }
   | { readonly kind: "AgentReactivated"; readonly agentId: AgentId }
-  /** It is deactivated too. One that is draining, or drained, begins anew. */
+  /** Also deactivates the agent. Restarts a drain that is running or finished. */
   | { readonly kind: "AgentDrainStarted"; readonly agentId: AgentId; readonly config: DrainConfig }
-  /** Nothing of any task is left on it. */
+  /** The agent has no tasks left. */
   | { readonly kind: "AgentDrained"; readonly agentId: AgentId };
 
-/** What operators plan and do with machines. Since format 3. */
+/** Machine maintenance. */
 export type MaintenanceEvent =
-  /** The schedule as a whole. Machines that were down stay so, and are in it. */
+  /** Replaces the whole schedule. Machines that are down stay down and must remain in it. */
   | { readonly kind: "MaintenanceScheduled"; readonly windows: readonly MaintenanceWindow[] }
-  /** They are down; their agents are removed by the events after this one. */
+  /** The machines are down. Their agents are removed by separate events. */
   | { readonly kind: "MaintenanceStarted"; readonly machines: readonly MachineId[] }
-  /** They are up, and in the schedule no more. */
+  /** The machines are up and leave the schedule. */
   | { readonly kind: "MaintenanceStopped"; readonly machines: readonly MachineId[] }
-  /** Frameworks are asked whether they can do without agents. */
+  /** Asks frameworks to release their resources on agents. */
   | { readonly kind: "InverseOffersMade"; readonly offers: readonly InverseOfferRef[] }
   | {
       readonly kind: "InverseOffersAnswered";
       readonly frameworkId: FrameworkId;
       readonly offers: readonly Omit<InverseOfferRef, "frameworkId">[];
       readonly status: "ACCEPT" | "DECLINE";
-      /** When it may be asked again; null = at once. */
+      /** When the next inverse offer may be sent; null means immediately. */
       readonly refuseUntil: Millis | null;
     }
   | { readonly kind: "InverseOffersRescinded"; readonly offers: readonly InverseOfferRef[] };
@@ -282,19 +284,19 @@ export interface AgentReregistered {
   readonly agentId: AgentId;
   readonly spec: AgentSpec;
   readonly connectionId: string;
-  /** An older connection of the same agent, to be closed. */
+  /** An older connection of the same agent, which must be closed. */
   readonly replacedConnectionId: string | null;
   readonly wasUnreachable: boolean;
-  /** Its attributes are others than before: what was refused of it may be wanted now, so filters on it end. Since format 3. */
+  /** The attributes changed. Filters on the agent are cleared, because frameworks may now want it. */
   readonly attributesChanged?: true;
-  /** Executors that the cluster knew and the agent does not: removed, their resources free. */
+  /** Executors that the cluster knew but the agent did not report. They are removed and their resources freed. */
   readonly lostExecutors: readonly ExecutorRef[];
   readonly corrections: Corrections;
 }
 
-/** What follows from an agent's registration, beside the events of its tasks. */
+/** The outcome of reconciling a registering agent, apart from task events. */
 export interface AgentCorrections {
-  /** Executors that the cluster knew and the agent does not: removed, their resources free. */
+  /** Executors that the cluster knew but the agent did not report. They are removed and their resources freed. */
   readonly lostExecutors: readonly ExecutorRef[];
   readonly corrections: Corrections;
 }
@@ -309,29 +311,29 @@ export interface ExecutorRef {
   readonly executorId: ExecutorId;
 }
 
-/** What an agent that has registered must be told so that it agrees with the cluster. */
+/** Instructions that bring a registering agent in line with the cluster state. */
 export interface Corrections {
-  /** Launched, but the agent never heard of it: said again. The first task of a group stands for all of it. */
+  /** Launched tasks that never reached the agent and are resent. A group is represented by its first task. */
   readonly run: readonly TaskRef[];
-  /** Kills that it may not have heard of, and tasks that the cluster does not know. */
+  /** Kills that the agent may have missed, and tasks that the cluster does not know. */
   readonly kill: readonly TaskRef[];
   readonly shutdownExecutors: readonly ExecutorRef[];
-  /** Frameworks that are no more. */
+  /** Frameworks that have been removed. */
   readonly shutdownFrameworks: readonly FrameworkId[];
 }
 
 export type OfferEvent =
   | { readonly kind: "OffersMade"; readonly offers: readonly Offer[] }
-  /** All offers are of one agent and role. What the tasks that follow do not use is free again. */
+  /** All offers are for the same agent and role. Resources that the following launches do not use become free. */
   | {
       readonly kind: "OffersAccepted";
       readonly frameworkId: FrameworkId;
       readonly agentId: AgentId;
       readonly role: RoleName;
       readonly offerIds: readonly OfferId[];
-      /** Declined by not being used. */
+      /** Implicitly declined. */
       readonly unused: Resources;
-      /** Null = no filter. */
+      /** Null means no filter. */
       readonly refuseUntil: Millis | null;
     }
   | {
@@ -340,7 +342,7 @@ export type OfferEvent =
       readonly offerIds: readonly OfferId[];
       readonly refuseUntil: Millis | null;
     }
-  /** An ACCEPT named an invalid offer beside these: they are gone without a filter or a RESCIND. */
+  /** An ACCEPT listed these together with an invalid offer. They are removed without a filter or a RESCIND. */
   | {
       readonly kind: "OffersDiscarded";
       readonly frameworkId: FrameworkId;
@@ -360,30 +362,30 @@ export type OfferEvent =
         | "weights-updated"
         | "quotas-updated"
         | "policy-changed"
-        /** Another framework has used what was offered; or an operation has changed it. See conflicts.ts. */
+        /** Another framework used the resources, or an operation converted them. See conflicts.ts. */
         | "taken";
       readonly offers: readonly { readonly frameworkId: FrameworkId; readonly offerId: OfferId }[];
-      /** With a filter as if they had been declined. */
+      /** Adds a filter as if the offers had been declined. */
       readonly refuseUntil?: Millis;
     };
 
-/** A reservation or a persistent volume is made or undone: of the same resources, which nobody held; or a volume of another size. Since format 3. */
+/** Free resources were reserved or unreserved, or a persistent volume was created, destroyed or resized. */
 export interface AgentResourcesConverted {
   readonly kind: "AgentResourcesConverted";
   readonly agentId: AgentId;
   readonly operation: OperationType;
   readonly consumed: Resources;
   readonly converted: Resources;
-  /** Null = an operator. With an `operationId` it is told of the outcome until it has acknowledged that. */
+  /** Null for an operator. With an `operationId`, the framework gets feedback until it acknowledges it. */
   readonly by: {
     readonly frameworkId: FrameworkId;
     readonly operationId: string | null;
-    /** Left out without an id. */
+    /** Present only with an `operationId`. */
     readonly feedback?: Redelivery & { readonly number: number; readonly role: RoleName };
   } | null;
 }
 
-/** Of the ends of operations. Since format 3. */
+/** Operation feedback. */
 export type OperationEvent =
   | {
       readonly kind: "OperationAcknowledged";
@@ -391,7 +393,7 @@ export type OperationEvent =
       readonly operationId: string;
       readonly number: number;
     }
-  /** Not acknowledged for too long, so told again. */
+  /** Unacknowledged statuses were resent. */
   | {
       readonly kind: "OperationsTold";
       readonly operations: readonly (Redelivery & { readonly number: number })[];
@@ -400,7 +402,7 @@ export type OperationEvent =
 export type TaskEvent =
   | TaskLaunched
   | TaskGroupLaunched
-  /** The task never existed: TASK_ERROR, TASK_DROPPED or TASK_LOST was its only word. */
+  /** The task was never launched. Its only status is TASK_ERROR, TASK_DROPPED or TASK_LOST. */
   | {
       readonly kind: "TaskRefused";
       readonly frameworkId: FrameworkId;
@@ -415,7 +417,7 @@ export type TaskEvent =
       readonly message: string;
     }
   | TaskStatusUpdated
-  /** Its agent is unreachable: resources are free, the task may come back. */
+  /** The task's agent is unreachable. Its resources are freed, but the task may return. */
   | {
       readonly kind: "TaskUnreachable";
       readonly frameworkId: FrameworkId;
@@ -423,7 +425,7 @@ export type TaskEvent =
       readonly agentId: AgentId;
       readonly status: TaskStatus;
     }
-  /** Its agent came back with it: it holds resources again unless the state is terminal. */
+  /** The agent reregistered with the task. It holds its resources again unless its state is terminal. */
   | {
       readonly kind: "TaskRecovered";
       readonly frameworkId: FrameworkId;
@@ -436,7 +438,7 @@ export type TaskEvent =
       readonly frameworkId: FrameworkId;
       readonly taskId: TaskId;
       readonly agentId: AgentId;
-      /** Lower-case hexadecimal. */
+      /** Lowercase hexadecimal. */
       readonly uuid: string;
     }
   | {
@@ -455,7 +457,9 @@ export interface TaskLaunched {
   readonly role: RoleName;
   readonly resources: Resources;
   readonly wire: StoredTaskInfo;
-  /** Null for a command task. `starts` when no executor of this id lives on the agent: its resources are charged too. */
+  /**
+   * Null for a command task. `starts` is set if the executor is not yet running; its resources are then allocated too.
+   */
   readonly executor: { readonly executorId: ExecutorId; readonly starts: StartedExecutor | null } | null;
 }
 
@@ -463,11 +467,11 @@ export interface StartedExecutor {
   readonly resources: Resources;
   /** The ExecutorInfo with allocation_info and framework_id filled in. */
   readonly wire: Opaque;
-  /** See Executor. By groups only. */
+  /** See Executor. Set only by task groups. */
   readonly limitsEachTask?: true;
 }
 
-/** All its tasks or none. Since format 5. */
+/** Launches all tasks of a group atomically. Since format 5. */
 export interface TaskGroupLaunched {
   readonly kind: "TaskGroupLaunched";
   readonly frameworkId: FrameworkId;
@@ -477,28 +481,28 @@ export interface TaskGroupLaunched {
     readonly executorId: ExecutorId;
     /** The ExecutorInfo with allocation_info and framework_id filled in. */
     readonly wire: Opaque;
-    /** When no executor of this id lives on the agent: its resources are charged too. */
+    /** Set if the executor is not yet running; its resources are then allocated too. */
     readonly starts: Omit<StartedExecutor, "wire"> | null;
   };
-  /** At least one. */
+  /** Never empty. */
   readonly tasks: readonly GroupTask[];
 }
 
 export interface GroupTask {
   readonly taskId: TaskId;
   readonly resources: Resources;
-  /** The TaskInfo, as it came, without an executor. */
+  /** The TaskInfo as received, without an executor. */
   readonly wire: EncodedMessage;
 }
 
-/** News of a task from its agent, or (uuid null) from the master about a task of which the agent knows nothing. */
+/** A status update from the agent, or (with a null uuid) one that the master generated. */
 export interface TaskStatusUpdated {
   readonly kind: "TaskStatusUpdated";
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly agentId: AgentId;
   readonly status: TaskStatus;
-  /** May be ahead of the status. */
+  /** May be newer than `status`. */
   readonly latestState: TaskStateName;
 }
 

@@ -1,5 +1,5 @@
-// The only code that changes the cluster's state: one event at a time, in draft style, so that the same function works
-// on the plain state and on an Immer draft of it (the debugger's). It decides nothing and reads no settings.
+// The only code that changes the cluster state. It applies one event at a time by mutation, and works on both the plain
+// state and the debugger's Immer drafts. It makes no decisions and reads no settings.
 import { assert } from "../kernel/assert.ts";
 import type { Millis, WallMillis } from "../kernel/ids.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
@@ -8,10 +8,10 @@ import { noteOrder } from "./evolve/orders.ts";
 import type { ClusterState } from "./model.ts";
 
 /**
- * Applies an event that was decided on this very state, or read from the log. An event that does not fit the state is
- * a bug or a damaged log: an InvariantError.
- * @param time the entry's, on the cluster's clock; never before that of the entry before
- * @param wall the entry's; one time is both where nobody has a wall clock, as in simulated histories
+ * Applies an event that was decided on this state or read from the log.
+ * @param time the entry's cluster time; never earlier than the previous entry's
+ * @param wall the entry's wall-clock time; defaults to `time` for simulated histories
+ * @throws InvariantError if the event does not fit the state, which means a bug or a corrupt log
  */
 export function evolve(state: ClusterState, event: Event, time: Millis, wall: Millis = time): void {
   assert(time >= state.time, "time goes backwards", { time, before: state.time });

@@ -1,25 +1,25 @@
-// Look-ups in the cluster's state, and the pairs that are ids of two kinds.
+// Lookup helpers for the cluster state.
 import { assert, present } from "../kernel/assert.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Task } from "./model.ts";
 
-/** A framework that an event names: its absence is a bug. */
+/** For ids taken from an event. Throws if the framework does not exist. */
 export function frameworkOf(state: ClusterState, frameworkId: FrameworkId): Framework {
-  return present(state.frameworks.get(frameworkId), "event of an unknown framework", { frameworkId });
+  return present(state.frameworks.get(frameworkId), "event for an unknown framework", { frameworkId });
 }
 
 export function agentOf(state: ClusterState, agentId: AgentId): Agent {
-  return present(state.agents.get(agentId), "event of an unknown agent", { agentId });
+  return present(state.agents.get(agentId), "event for an unknown agent", { agentId });
 }
 
-/** A live task or one that is unreachable. */
+/** Finds a live or unreachable task. */
 export function findTask(state: ClusterState, frameworkId: FrameworkId, taskId: TaskId): Task | undefined {
   const framework = state.frameworks.get(frameworkId);
   return framework?.tasks.get(taskId) ?? framework?.unreachableTasks.get(taskId);
 }
 
 export function taskOf(state: ClusterState, frameworkId: FrameworkId, taskId: TaskId): Task {
-  return present(findTask(state, frameworkId, taskId), "event of an unknown task", { frameworkId, taskId });
+  return present(findTask(state, frameworkId, taskId), "event for an unknown task", { frameworkId, taskId });
 }
 
 export function findExecutor(
@@ -34,8 +34,8 @@ export function isConnected(party: { readonly connection: { readonly kind: strin
   return party?.connection.kind === "connected";
 }
 
-/** A point in time after a span; the largest exact number stands for "never". */
+/** Adds a duration, saturating at Number.MAX_SAFE_INTEGER, which means "never". */
 export function after(now: Millis, spanMs: number): Millis {
-  assert(spanMs >= 0, "a span of time is negative", { spanMs });
+  assert(spanMs >= 0, "a duration is negative", { spanMs });
   return Math.min(now + spanMs, Number.MAX_SAFE_INTEGER) as Millis;
 }

@@ -1,20 +1,20 @@
-// Machines, as operators name them in maintenance schedules, and the agents that run on them.
+// Maps the machines of a maintenance schedule to the agents that run on them.
 import type { Agent, AgentSpec, ClusterState, Machine, MachineId, Maintenance } from "./model.ts";
 
-/** Equal for the same machine: the case of its name does not matter, and what is left out is the empty text. */
+/** Returns a key that ignores the hostname's case and treats missing fields as empty. */
 export function machineKey({ hostname = "", ip = "" }: MachineId): string {
   return `${hostname.toLowerCase()} ${ip}`;
 }
 
 const DOTTED = /^\d{1,3}(\.\d{1,3}){3}$/;
 
-/** The machine that an agent says it runs on. */
+/** Derives the machine id from the agent's hostname and IP address. */
 export function machineOf({ hostname, ip }: AgentSpec): MachineId {
   const address = ip ?? (DOTTED.test(hostname) ? hostname : undefined);
   return { hostname, ...(address === undefined ? {} : { ip: address }) };
 }
 
-/** What is planned for the machine of the agent; undefined if it is up. */
+/** Returns the maintenance entry for the agent's machine, or undefined if none is scheduled. */
 export function plannedFor(
   { maintenance }: { readonly maintenance: Pick<Maintenance, "machines"> },
   spec: AgentSpec,
@@ -27,7 +27,7 @@ export function isDown(state: ClusterState, spec: AgentSpec): boolean {
   return plannedFor(state, spec)?.mode === "down";
 }
 
-/** Agents on any of the machines, in the order of their registration; unreachable ones only if `all`. */
+/** Returns the agents on the machines in registration order. `"registered"` excludes unreachable ones. */
 export function agentsOn(
   state: ClusterState,
   machines: ReadonlySet<string>,
@@ -39,7 +39,7 @@ export function agentsOn(
   );
 }
 
-/** As JSON writes it: `{"hostname":"a","ip":"10.0.0.1"}`. */
+/** Formats the id as JSON: `{"hostname":"a","ip":"10.0.0.1"}`. */
 export function machineJson({ hostname, ip }: MachineId): string {
   return JSON.stringify({
     ...(hostname === undefined ? {} : { hostname }),
@@ -47,7 +47,7 @@ export function machineJson({ hostname, ip }: MachineId): string {
   });
 }
 
-/** As Mesos writes it in a sentence: `a (10.0.0.1)`. */
+/** Formats the id as in Mesos' messages: `a (10.0.0.1)`. */
 export function machineText({ hostname, ip }: MachineId): string {
   if (hostname === undefined) return `(${ip ?? ""})`;
   return ip === undefined ? hostname : `${hostname} (${ip})`;

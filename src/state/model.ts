@@ -1,7 +1,7 @@
-// The cluster as every replica holds it: plain mutable data that `evolve` alone changes. Maps keep insertion order,
-// which is a function of the log's history; a snapshot restores it. Ids are unique for the life of the cluster. Of times,
-// deadlines and what they are counted from are on the cluster's clock; whatever says when something was is wall time.
-// Parts of a message that the cluster carries but never reads are Opaque and in the shape in which they came.
+// The replicated cluster state: plain mutable data that only `evolve` changes. The insertion order of Maps is
+// determined by the log, and snapshots restore it. Ids are never reused. Deadlines and durations use cluster time;
+// timestamps use wall-clock time.
+// Property names are part of the snapshot format and cannot be renamed.
 import type {
   AgentFacts,
   AllocatorState,
@@ -29,83 +29,83 @@ import type {
 import type { Policy } from "./policy.ts";
 import type { Stores } from "./stores.ts";
 
-/** A message in its wire shape: plain data, bytes as Uint8Array. Carried, never interpreted. */
+/** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */
 export type Opaque = { readonly [field: string]: unknown };
 
 export interface ClusterState {
-  /** Prefix of every id that the cluster mints; set by the first event of the log. */
+  /** The prefix of every id that the cluster generates. Set by the log's first event. */
   clusterId: ClusterId | null;
   /**
-   * The cluster's own clock at the newest entry: it counts the time that passes, whatever becomes of wall clocks, and never
-   * goes backwards. All that lasts is measured by it: deadlines, filters, the age of offers.
+   * Cluster time at the latest entry: a monotonic clock that is unaffected by wall-clock changes. Deadlines, filters
+   * and offer ages use it.
    */
   time: Millis;
-  /** The leader's wall clock at the newest entry, for people. May jump both ways. */
+  /** The leader's wall-clock time at the latest entry, for display. May jump in either direction. */
   wall: WallMillis;
-  /** In which entries and snapshots are written: the newest one that all masters could read when it came into force. */
+  /** The active format for entries and snapshots. It is raised once all masters can read a newer one. */
   format: number;
-  /** Events applied since the log began. */
+  /** Number of events applied since the start of the log. */
   eventCount: number;
-  /** The leader whose election is the newest in the log. */
+  /** The most recently elected leader. */
   leader: Leader | null;
-  /** Numbers already used, so that ids never repeat. */
+  /** Counters for generated ids. */
   minted: { frameworks: number; agents: number; offers: number };
   frameworks: Map<FrameworkId, Framework>;
   /** Oldest first, at most COMPLETED_FRAMEWORKS_MAX. */
   completedFrameworks: Map<FrameworkId, Framework>;
   agents: Map<AgentId, Agent>;
-  /** Agents that are not coming back: when they went and why. At most GONE_AGENTS_MAX, oldest first. */
+  /** Permanently removed agents, with time and cause. Oldest first, at most GONE_AGENTS_MAX. */
   goneAgents: Map<AgentId, { readonly at: Millis; readonly cause: "unregistered" | "gone" | "maintenance" }>;
   /** Oldest first. */
   offers: Map<OfferId, Offer>;
-  /** Frameworks that are disconnected, with their deadlines: what `expire` has to look at. */
+  /** Failover deadlines of disconnected frameworks, for `expire`. */
   absentFrameworks: Map<FrameworkId, Millis>;
-  /** Agents that are disconnected (deadline) or unreachable (expiry). */
+  /** Deadlines of disconnected agents and expiry times of unreachable ones. */
   absentAgents: Map<AgentId, Millis>;
-  /** Agents whose drain is not done: what `expire` has to look at. */
+  /** Agents with an unfinished drain, for `expire`. */
   draining: Map<AgentId, true>;
   maintenance: Maintenance;
-  /** Thousandths, of every role whose weight was ever set, also after its return to 1000. At most WEIGHTS_MAX. */
+  /** Every weight ever set, in thousandths, even if reset to 1000. At most WEIGHTS_MAX. */
   weights: Map<RoleName, number>;
-  /** What the leader's operator has set about offers, by the newest PolicyChanged. */
+  /** The offer policy, as of the latest PolicyChanged. */
   policy: Policy;
   allocator: AllocatorState;
-  /** Operations that are done and whose framework has not acknowledged it, by number: oldest first, at most OPERATIONS_MAX. */
+  /** Finished but unacknowledged operations by number. Oldest first, at most OPERATIONS_MAX. */
   operations: Map<number, FinishedOperation>;
   /** By id, oldest first, at most TOKENS_MAX. */
   tokens: Map<string, AccessToken>;
-  /** With which somebody has come, by id, oldest first, at most CERTIFICATES_MAX. */
+  /** Certificates that were issued or presented, by id. Oldest first, at most CERTIFICATES_MAX. */
   certificates: Map<string, KnownCertificate>;
-  /** Those that hold no more, by id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
+  /** By id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
   revokedCertificates: Map<string, RevokedCertificate>;
   stores: Stores;
-  /** What operators asked for last, newest last, at most ORDERS_KEPT_MAX. */
+  /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
   orders: Order[];
-  /** Digests of the state as the leader computed them, newest last, at most DIGESTS_MAX: replicas compare. */
+  /** State digests computed by the leader, which replicas compare with their own. Newest last, at most DIGESTS_MAX. */
   digests: { readonly index: LogIndex; readonly digest: string }[];
 }
 
-/** Shows that a caller of the API is who it says. The token itself is nowhere but with its holder. */
+/** Authenticates an API client. Only the secret's hash is stored. */
 export interface AccessToken {
   readonly id: string;
   readonly principal: string;
-  /** What its holder may do where no ACL says it; null for all. */
+  /** The access role that applies where no ACL does. Null grants everything. */
   readonly role: string | null;
-  /** SHA-256 of its secret, hexadecimal. */
+  /** Hexadecimal SHA-256 of the secret. */
   readonly hash: string;
   readonly createdAt: WallMillis;
-  /** On the cluster's clock; null if it holds until it is revoked. */
+  /** In cluster time. Null means valid until revoked. */
   readonly expiry: Millis | null;
   /**
-   * The agent where alone it is good, or `*` for all agents: masters only say whose it is. Left out if it is for masters. Since
-   * format 6.
+   * Restricts the token to one agent, or to all agents with `*`. Masters then only resolve its principal. Omitted for
+   * tokens that are valid at masters. Since format 6.
    */
   readonly onlyAt?: string;
 }
 
-/** What a certificate says that the cluster's authority has signed. */
+/** The contents of a certificate signed by the cluster's CA. */
 export interface CertificateFacts {
-  /** Follows from its key and its serial number. */
+  /** Derived from the key and the serial number. */
   readonly id: string;
   readonly name: string;
   readonly role: string;
@@ -120,16 +120,18 @@ export interface RevokedCertificate extends CertificateFacts {
   readonly revokedAt: WallMillis;
 }
 
-/** Who did what: of an event that an operator asked for. */
+/** An audit record of an operator action. */
 export interface Order {
   readonly at: WallMillis;
   readonly by: string;
-  /** The event's. */
+  /** The event kind. */
   readonly kind: string;
-  /** Of a request that a framework carried out for the user `by`: what was done, and the framework's principal. */
+  /**
+   * For a request that a framework made on behalf of the user `by`: the action, and (`via`) the framework's principal.
+   */
   readonly action?: string;
   readonly via?: string;
-  /** Ids of frameworks, agents or tokens, names of roles or machines; at most ORDER_SUBJECTS_MAX. */
+  /** The affected framework, agent or token ids, or role or machine names. At most ACTION_SUBJECTS_MAX. */
   readonly about: readonly string[];
 }
 
@@ -137,11 +139,10 @@ export interface Leader {
   readonly memberId: MemberId;
   readonly term: Term;
   readonly electedAt: Millis;
-  /** Left out if it has none. */
   readonly domain?: FaultDomain;
 }
 
-/** Where a machine stands: a zone in a region. */
+/** A machine's location: a zone in a region. */
 export interface FaultDomain {
   readonly region: string;
   readonly zone: string;
@@ -157,24 +158,24 @@ export type FrameworkCapability =
   | "RESERVATION_REFINEMENT"
   | "REGION_AWARE";
 
-/** What a framework says of itself (FrameworkInfo), read once at the edge. */
+/** A FrameworkInfo as parsed by the API layer. */
 export interface FrameworkSpec {
   readonly name: string;
   readonly user: string;
-  /** Milliseconds; Infinity is written as Number.MAX_SAFE_INTEGER. */
+  /** Infinity is stored as Number.MAX_SAFE_INTEGER. */
   readonly failoverTimeoutMs: number;
   readonly checkpoint: boolean;
   readonly principal: string | null;
-  /** In the order given; `["*"]` for a framework without MULTI_ROLE that names none. */
+  /** In the order given. `["*"]` for a framework without MULTI_ROLE that names no role. */
   readonly roles: readonly RoleName[];
   readonly capabilities: readonly FrameworkCapability[];
-  /** Least amounts of an offer instead of the cluster's, by role; left out if there are none. */
+  /** Per-role minimum offer sizes, which override the cluster's. */
   readonly minimums?: readonly { readonly role: RoleName; readonly minimum: Minimum }[];
-  /** The FrameworkInfo as it came, without `id`. */
+  /** The FrameworkInfo as received, without `id`. */
   readonly wire: Opaque;
 }
 
-/** By role; roles that the framework is not in are kept and without effect. Each role comes once. */
+/** One entry per role. Entries for roles that the framework does not have are retained but ignored. */
 export type OfferConstraints = readonly { readonly role: RoleName; readonly constraints: RoleConstraints }[];
 
 export interface Framework {
@@ -182,27 +183,27 @@ export interface Framework {
   spec: FrameworkSpec;
   connection:
     | { readonly kind: "connected"; readonly streamId: StreamId }
-    /** At `deadline` the framework is removed, unless it has subscribed again. `since` is wall time. */
+    /** The framework is removed at `deadline` unless it resubscribes. `since` is wall-clock time. */
     | { readonly kind: "disconnected"; readonly since: Millis; readonly deadline: Millis }
     | { readonly kind: "completed"; readonly at: Millis };
   readonly registeredAt: Millis;
   reregisteredAt: Millis;
   unregisteredAt: Millis | null;
   suppressedRoles: RoleName[];
-  /** Which agents it wants; left out if it takes any. */
+  /** Omitted if the framework accepts any agent. */
   offerConstraints?: OfferConstraints;
   /** Tasks that are not terminal, or whose terminal update is not acknowledged yet. */
   tasks: Map<TaskId, Task>;
   /**
-   * Tasks of unreachable agents: they hold nothing, their ids are taken, and they may come back. Oldest first, at most
-   * UNREACHABLE_TASKS_MAX.
+   * Tasks on unreachable agents. They hold no resources, but their ids stay reserved and they may return. Oldest first,
+   * at most UNREACHABLE_TASKS_MAX.
    */
   unreachableTasks: Map<TaskId, Task>;
   /** Oldest first, at most COMPLETED_TASKS_MAX. */
   completedTasks: Task[];
   /** Custom executors, by agent. */
   executors: Map<AgentId, Map<ExecutorId, Executor>>;
-  /** Its outstanding offers, oldest first. */
+  /** Outstanding offers, oldest first. */
   offers: Map<OfferId, true>;
 }
 
@@ -212,9 +213,9 @@ export interface Executor {
   readonly agentId: AgentId;
   readonly role: RoleName;
   readonly resources: Resources;
-  /** The ExecutorInfo with allocation_info and framework_id filled in; a later task must name the same. */
+  /** The ExecutorInfo with allocation_info and framework_id filled in. Later tasks must specify an equal one. */
   readonly wire: Opaque;
-  /** Its tasks are limited one by one, not together; left out if they are together. */
+  /** Resource limits apply to each task separately (`share_cgroups` is false). */
   readonly limitsEachTask?: true;
   /** False while its agent is unreachable. */
   holdsResources: boolean;
@@ -238,15 +239,16 @@ export type TaskStateName =
 
 export interface TaskStatus {
   readonly state: TaskStateName;
-  /** Lower-case hexadecimal of the 16 bytes; null when made by the master: such a status is not acknowledged. */
+  /** 16 bytes in lowercase hexadecimal. Null for a status generated by the master, which is not acknowledged. */
   readonly uuid: string | null;
   readonly at: Millis;
   /**
-   * The TaskStatus as it is sent to the framework: its fields if the master made it, encoded and without `data` if it is
-   * an agent's. Encoded it is bytes, which may be a view of more memory, and from the next checkpoint on a text.
+   * The TaskStatus sent to the framework: a plain object if the master generated it, or encoded without `data` if an
+   * agent sent it. An encoded status starts as a view of a larger buffer, and the next checkpoint compacts it to a
+   * string.
    */
   readonly wire: Opaque | Uint8Array | EncodedMessage;
-  /** `data` of an encoded one that has it; none once the status is history. */
+  /** The `data` field of an encoded status. Dropped in the status history. */
   readonly data?: Uint8Array;
 }
 
@@ -254,44 +256,43 @@ export interface Task {
   readonly id: TaskId;
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
-  /** Null for a command task: its executor is the agent's own. */
+  /** Null for a command task, which uses the agent's built-in executor. */
   readonly executorId: ExecutorId | null;
-  /** Left out if it was launched in none. */
   readonly group?: TaskGroup;
   readonly role: RoleName;
   readonly resources: Resources;
   /** Omits the executor if the task is in a group. */
   readonly wire: StoredTaskInfo;
   readonly launchedAt: Millis;
-  /** The newest state known, which may be ahead of what the framework has been told. */
+  /** The latest known state, which may be newer than the last status sent to the framework. */
   state: TaskStateName;
-  /** What the framework has been told, oldest first; equal states in a row are one. At most STATUSES_MAX. */
+  /** Statuses sent to the framework, oldest first. Consecutive equal states are merged. At most STATUSES_MAX. */
   statuses: TaskStatus[];
   /** The update that the framework has not acknowledged. */
   unacknowledged: TaskStatus | null;
-  /** Uuid of the last update that the framework acknowledged: an agent that repeats it is told so at once. */
+  /** The uuid of the last acknowledged update. If the agent retries it, the master acknowledges it immediately. */
   acknowledgedUuid: string | null;
-  /** A KILL that the agent may not have heard of yet; `policy` is the call's KillPolicy. */
+  /** A pending KILL, which the agent may not have received yet. `policy` is the call's KillPolicy. */
   kill: { readonly policy: Opaque | null } | null;
-  /** False once its resources are free again: at the first terminal state known. */
+  /** False once the task is terminal or unreachable. */
   holdsResources: boolean;
 }
 
-/** What a task was launched together with. */
+/** The group that a task was launched in. */
 export interface TaskGroup {
   /** Unique in the cluster. */
   readonly number: number;
-  /** So many tasks. */
+  /** Number of tasks. */
   readonly size: number;
 }
 
-/** An operation of an ACCEPT that was given an id. Never changed, but replaced. */
+/** An ACCEPT operation that has an id. Immutable. */
 export interface FinishedOperation {
-  /** Unique in the cluster: uuids follow from it. */
+  /** Unique in the cluster. The operation's uuids are derived from it. */
   readonly number: number;
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
-  /** Of the offers. */
+  /** The role of the accepted offers. */
   readonly role: RoleName;
   readonly operationId: string;
   readonly type: OperationType;
@@ -300,51 +301,51 @@ export interface FinishedOperation {
   readonly told: Redelivery;
 }
 
-/** When a status that is not acknowledged is told again, and how long was waited for that. Milliseconds. */
+/** The retry schedule of an unacknowledged status: the next attempt and the current backoff, in milliseconds. */
 export interface Redelivery {
   readonly againAt: Millis;
   readonly waitMs: number;
 }
 
-/** What makes something else of an agent's resources. */
+/** Operations that convert an agent's resources. */
 export type OperationType = ConversionType | "GROW_VOLUME" | "SHRINK_VOLUME";
 
-/** What an agent says of itself (AgentInfo), read once at the edge. */
+/** An AgentInfo as parsed by the API layer. */
 export interface AgentSpec {
   readonly hostname: string;
-  /** IPv4 or IPv6 address of its HTTP side, if it said one. */
+  /** The IPv4 or IPv6 address of the agent's HTTP server, if it reported one. */
   readonly ip?: string;
   readonly port: number;
   readonly resources: Resources;
   /** Canonical text of the attributes, for comparison and display. */
   readonly attributes: Readonly<Record<string, string>>;
   readonly version: string;
-  /** It understands an order to drain; agents in logs of older versions do not. */
+  /** The agent supports draining. Missing for agents in logs of older versions. */
   readonly drains?: boolean;
-  /** It runs task groups; left out if not. */
+  /** The agent supports task groups. */
   readonly takesGroups?: true;
-  /** What offer constraints can ask of it. Agents in logs of older versions have none. */
+  /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */
   readonly facts?: AgentFacts;
-  /** The AgentInfo as it came, without `id`. */
+  /** The AgentInfo as received, without `id`. */
   readonly wire: Opaque;
 }
 
-/** What an operator has planned for machines. */
+/** The maintenance schedule and its status. */
 export interface Maintenance {
-  /** As it was posted, without machines that came up again; each machine is in one window. */
+  /** The schedule as posted, minus machines that are up again. Each machine is in one window. */
   windows: readonly MaintenanceWindow[];
-  /** The machines of the windows, by `machineKey`: at most MACHINES_MAX. All others are up. */
+  /** The scheduled machines by `machineKey`, at most MACHINES_MAX. All other machines are up. */
   machines: Map<string, Machine>;
-  /** What frameworks are asked about the agents that are on these machines, one entry for each agent. */
+  /** Inverse offers, with one entry for each agent on these machines. */
   inverse: Map<AgentId, Map<FrameworkId, InverseOffer>>;
 }
 
 export interface InverseOffer {
-  /** Of the question that is open; null if none is. */
+  /** The outstanding inverse offer, or null. */
   readonly offerId: OfferId | null;
-  /** The newest about this unavailability. */
+  /** The framework's latest response for this unavailability. */
   readonly answer: { readonly status: "ACCEPT" | "DECLINE"; readonly at: Millis } | null;
-  /** Null = at once. */
+  /** When the next inverse offer may be sent; null means immediately. */
   readonly askAgainAt: Millis | null;
 }
 
@@ -353,11 +354,11 @@ export interface MaintenanceWindow {
   readonly unavailability: Unavailability;
 }
 
-/** A machine is the one on which an agent runs if both are equal; what is left out is the empty text. */
+/** An agent runs on a machine if both fields match. A missing field counts as empty. */
 export interface MachineId {
-  /** Whatever the case of its letters. */
+  /** Case-insensitive. */
   readonly hostname?: string;
-  /** Dotted. */
+  /** Dotted IPv4 notation. */
   readonly ip?: string;
 }
 
@@ -365,79 +366,82 @@ export interface MachineId {
 export interface Unavailability {
   /** Since the epoch. */
   readonly start: bigint;
-  /** Null = without an end. */
+  /** Null means indefinite. */
   readonly duration: bigint | null;
 }
 
-/** `down`: its agents were shut down and none may register. */
+/** In mode `down`, the machine's agents have been shut down and cannot register. */
 export interface Machine {
   readonly id: MachineId;
   readonly mode: "draining" | "down";
   readonly unavailability: Unavailability;
 }
 
-/** An operator has taken the agent out of the offers; holds across leaders and registrations. */
+/** An operator has excluded the agent from offers. Survives leader changes and reregistration. */
 export interface Deactivation {
   readonly since: Millis;
-  /** Null if its tasks may go on. */
+  /** Null if the agent's tasks may keep running. */
   readonly drain: Drain | null;
 }
 
-/** "drained" once nothing of any task is left on it, the acknowledgement of its end included. */
+/** The state becomes "drained" once all tasks are terminal and acknowledged. */
 export interface Drain extends DrainConfig {
   readonly state: "draining" | "drained";
-  /** When it was asked for last. */
+  /** The time of the latest drain request. */
   readonly since: Millis;
 }
 
 export interface DrainConfig {
-  /** No task gets a longer grace than this. Nanoseconds; null = each its own. */
+  /** Caps each task's kill grace period. Null means no cap. */
   readonly maxGraceNanos: bigint | null;
-  /** When it is drained it is gone for good. */
+  /** Marks the agent gone once it is drained. */
   readonly markGone: boolean;
 }
 
-/** What operations made of an agent's own resources; of those that were undone nothing is left. */
+/** The net effect of all operations on an agent's declared resources. */
 export interface Conversions {
   readonly from: Resources;
   readonly to: Resources;
 }
 
-/** A persistent volume on an agent. Role and id are unique there at any time. */
+/** A persistent volume. Its role and id are unique on the agent at any one time. */
 export interface AgentVolume {
   readonly role: RoleName;
   readonly id: string;
-  /** Events applied before it was made: tells it from others that had its id. */
+  /** The event count at creation, which distinguishes it from earlier volumes with the same id. */
   readonly since: number;
-  /** Of the disk; null for the agent's own. */
+  /** The disk source; null for the agent's root disk. */
   readonly source: { readonly type: string; readonly root: string } | null;
 }
 
 export interface Agent {
   readonly id: AgentId;
   spec: AgentSpec;
-  /** The name on the certificate with which it came first: nobody else is this agent. Left out if it came with none. */
+  /** The certificate name that the agent id is bound to. Omitted if the agent registered without a certificate. */
   holder?: string;
-  connection: /** `connectionId` tells this connection from an older one of the same agent whose end is noticed late. */
+  connection: /** `connectionId` distinguishes this connection from an older one whose close is detected late. */
     | { readonly kind: "connected"; readonly connectionId: string }
-    /** At `deadline` it is marked unreachable. `since` is wall time. */
+    /** The agent is marked unreachable at `deadline`. `since` is wall-clock time. */
     | { readonly kind: "disconnected"; readonly since: Millis; readonly deadline: Millis }
     | { readonly kind: "unreachable"; readonly since: Millis };
   readonly registeredAt: Millis;
   reregisteredAt: Millis | null;
-  /** What RESERVE, CREATE and their opposites made of its own resources; left out if nothing. See totalOf. */
+  /** Reservations and volumes, if any. See agentTotal. */
   conversions?: Conversions;
-  /** The persistent volumes among them, in the order in which they were made; left out if there never were any. */
+  /** Persistent volumes in creation order. Omitted if the agent never had any. */
   volumes?: readonly AgentVolume[];
-  /** Events applied before their last change: an agent that has newer ones has them of a state that was lost. */
+  /**
+   * The event count at the last change of `volumes`. An agent with a newer list got it from a cluster state that was
+   * lost.
+   */
   volumesAt?: number;
-  /** Left out while it is active. */
+  /** Omitted while the agent is active. */
   deactivation?: Deactivation;
-  /** Tasks of the cluster that are on it, those that are unreachable with it included, by framework. */
+  /** Live and unreachable tasks on the agent, by framework. */
   tasks: Map<FrameworkId, Map<TaskId, true>>;
-  /** Custom executors on it, by framework. */
+  /** Custom executors on the agent, by framework. */
   executors: Map<FrameworkId, Map<ExecutorId, true>>;
-  /** Outstanding offers of it, oldest first. */
+  /** Outstanding offers, oldest first. */
   offers: Map<OfferId, true>;
 }
 
@@ -447,8 +451,8 @@ export interface Offer {
   readonly agentId: AgentId;
   readonly role: RoleName;
   readonly resources: Resources;
-  /** On the cluster's clock. */
+  /** In cluster time. */
   readonly madeAt: Millis;
-  /** Others hold some of it or are shown it too: it counts as allocated to nobody. */
+  /** The offer may overlap other offers and does not count as an allocation. */
   readonly optimistic?: true;
 }

@@ -1,9 +1,9 @@
-// The little that the state does with messages it does not interpret: filling in, and telling whether two are equal.
+// Helpers that fill in and compare the messages that the state does not otherwise interpret.
 import type { StoredTaskInfo } from "../kernel/encoded.ts";
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { Opaque } from "./model.ts";
 
-/** The message with allocation_info.role in each of its resources that has none. */
+/** Sets allocation_info.role in each resource that lacks it. */
 export function withAllocation(wire: Opaque, role: RoleName): Opaque {
   const resources = wire.resources;
   if (!Array.isArray(resources)) return wire;
@@ -26,7 +26,7 @@ function allocated(resource: unknown, role: RoleName): unknown {
   return { ...resource, allocation_info: { role } };
 }
 
-/** Whether two messages say the same; the order of fields does not count, a field that is undefined is none. */
+/** Deep equality that ignores field order and treats undefined fields as absent. */
 export function sameOpaque(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (a instanceof Uint8Array || b instanceof Uint8Array) return sameBytes(a, b);

@@ -1,5 +1,5 @@
-// The uuids of operations and of their statuses: they follow from a number that is unique in the cluster, so that nothing
-// has to be drawn. In the form of version 4, because others are refused as uuids of statuses.
+// Derives the uuids of operations and their statuses from the operation's unique number, so no randomness is needed.
+// They have the version 4 layout, because other status uuids are rejected.
 
 const NUMBER_DIGITS = 12;
 const VERSION_AND_VARIANT = "40008000";
@@ -11,12 +11,12 @@ const PREFIXES: { readonly [Of in Subject]: string } = {
   status: "000000000002",
 };
 
-/** Lower-case hexadecimal of the 16 bytes. */
+/** Returns 16 bytes in lowercase hexadecimal. */
 export function uuidOf(subject: Subject, number: number): string {
   return PREFIXES[subject] + VERSION_AND_VARIANT + number.toString(16).padStart(NUMBER_DIGITS, "0");
 }
 
-/** The number in the uuid of a status; null if the uuid was not made here. */
+/** Extracts the operation number from a status uuid. Returns null if this module did not generate the uuid. */
 export function numberOfStatus(uuid: string): number | null {
   const number = Number.parseInt(uuid.slice(-NUMBER_DIGITS), 16);
   return Number.isSafeInteger(number) && uuidOf("status", number) === uuid ? number : null;

@@ -1,4 +1,4 @@
-// Maps of maps, with a pair of ids as key: an inner map never stays empty.
+// Helpers for two-level Maps keyed by a pair of ids. Empty inner Maps are removed.
 
 export function setPair<A, B, Value>(map: Map<A, Map<B, Value>>, a: A, b: B, value: Value): void {
   const inner = map.get(a);
@@ -19,7 +19,7 @@ export function* pairsOf<A, B, Value>(
   for (const [a, inner] of map) for (const [b, value] of inner) yield [a, b, value];
 }
 
-/** A copy of the first so many, or of all if there are fewer. */
+/** Returns up to `count` pairs as a new array. */
 export function firstPairs<A, B, Value>(
   map: ReadonlyMap<A, ReadonlyMap<B, Value>>,
   count: number,
@@ -38,7 +38,7 @@ export function countPairs(map: ReadonlyMap<unknown, ReadonlyMap<unknown, unknow
   return count;
 }
 
-/** Drops the oldest keys until no more than `max` are left. */
+/** Evicts the oldest keys until at most `max` remain. */
 export function keepNewest<Key, Value>(map: Map<Key, Value>, max: number): void {
   for (const key of map.keys()) {
     if (map.size <= max) return;

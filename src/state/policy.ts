@@ -1,6 +1,6 @@
-// What a master's operator has set about offers: facts of the log, so that a replay, `why` and `whatif` go by them and not
-// by defaults. The leader's hold; the state keeps them, and the allocator has them from nowhere else. A new setting is a
-// line in `Policy` (or, if cycles go by it, in the allocator's OfferRules) and one in SETTINGS.
+// The offer policy configured on the masters. The leader records its settings in the log, so replay, `why` and `whatif`
+// use the real values and not the defaults. The allocator reads them only from the state.
+// To add a setting, add it to `Policy` (or to the allocator's OfferRules, if allocation cycles use it) and to SETTINGS.
 import {
   DEFAULT_MINIMUM,
   DEFAULT_REGEX_LIMITS,
@@ -9,26 +9,26 @@ import {
 } from "../allocator/index.ts";
 import { assert } from "../kernel/assert.ts";
 
-/** Replaced by another when something changes, never changed. Whitelisted hosts are in the order of their names. */
+/** Immutable. Whitelisted hosts are sorted. */
 export interface Policy extends Required<OfferRules> {
-  /** Offers older than this are rescinded; null = never. Milliseconds. */
+  /** Offers older than this are rescinded. Null disables the timeout. */
   readonly offerTimeoutMs: number | null;
-  /** From one allocation cycle to the next that nothing asks for; no filter is shorter. Milliseconds. */
+  /** The interval between periodic allocation cycles, and the minimum filter duration. */
   readonly allocationIntervalMs: number;
-  /** Roles that frameworks may be in, weights and quotas be given to, beside "*"; null = all. */
+  /** The roles, besides "*", allowed for frameworks, weights and quotas. Null allows all. */
   readonly listedRoles: ReadonlySet<string> | null;
   /** Agents with GPUs are withheld from frameworks without the GPU_RESOURCES capability. */
   readonly filterGpuResources: boolean;
-  /** Of regular expressions in offer constraints. */
+  /** Limits on regular expressions in offer constraints. */
   readonly regexLimits: RegexLimits;
 }
 
-/** Some settings as the log has them: plain data, lists for sets. */
+/** A subset of the settings in log form: plain data, with sets as lists. */
 export type RecordedPolicy = { readonly [Name in keyof Policy]?: Recorded<Policy[Name]> };
 type Recorded<Value> = Value extends ReadonlySet<infer Item> ? readonly Item[] : Value;
 
 interface Setting<Value> {
-  /** As in Mesos; what logs of formats 1 and 2 were written under as far as anybody knows. */
+  /** The default, as in Mesos. */
   readonly standard: Value;
   record(value: Value): Recorded<Value>;
   restore(recorded: Recorded<Value>): Value;
@@ -48,7 +48,7 @@ const SETTINGS: { readonly [Name in keyof Policy]: Setting<Policy[Name]> } = {
   regexLimits: plain<Policy["regexLimits"]>(DEFAULT_REGEX_LIMITS),
 };
 
-/** The role of those that say none. */
+/** The default role. */
 const ANY_ROLE = "*";
 const NAMES = Object.keys(SETTINGS) as readonly (keyof Policy)[];
 
@@ -56,12 +56,12 @@ export const DEFAULT_POLICY: Policy = Object.fromEntries(
   NAMES.map((name) => [name, SETTINGS[name].standard]),
 ) as unknown as Policy;
 
-/** Those given, and for the rest what is so by default. */
+/** Fills in defaults for the missing settings. */
 export function policyOf(given: Partial<Policy>): Policy {
   return { ...DEFAULT_POLICY, ...given };
 }
 
-/** Those given, as the log has them. */
+/** Converts the given settings to log form. */
 export function recordedSettings(given: Partial<Policy>): RecordedPolicy {
   const policy = policyOf(given);
   return Object.fromEntries(
@@ -69,7 +69,7 @@ export function recordedSettings(given: Partial<Policy>): RecordedPolicy {
   );
 }
 
-/** The settings of `after` that are not as in `before`. */
+/** Returns the settings of `after` that differ from `before`. */
 export function policyChanges(before: Policy, after: Policy): RecordedPolicy {
   const changed = NAMES.filter((name) => before[name] !== after[name])
     .map((name) => [name, recorded(name, before), recorded(name, after)] as const)
@@ -77,10 +77,10 @@ export function policyChanges(before: Policy, after: Policy): RecordedPolicy {
   return Object.fromEntries(changed.map(([name, , now]) => [name, now]));
 }
 
-/** @throws InvariantError if there is a setting among them that nobody knows */
+/** @throws InvariantError if a setting is unknown */
 export function withChanges(policy: Policy, changes: RecordedPolicy): Policy {
   const restored = Object.entries(changes).map(([name, value]) => {
-    assert(Object.hasOwn(SETTINGS, name), "an unknown setting stands in the log", { name });
+    assert(Object.hasOwn(SETTINGS, name), "the log contains an unknown setting", { name });
     const setting = SETTINGS[name as keyof Policy] as Setting<unknown>;
     return [name, setting.restore(value as never)];
   });
@@ -91,7 +91,7 @@ function recorded(name: keyof Policy, policy: Policy): unknown {
   return (SETTINGS[name] as Setting<unknown>).record(policy[name] as never);
 }
 
-/** Those that the operator's list of roles leaves out, each once. */
+/** Returns the distinct roles that `listedRoles` does not allow. */
 export function unlistedRoles<Role extends string>(
   { listedRoles }: Policy,
   roles: readonly Role[],
@@ -100,7 +100,7 @@ export function unlistedRoles<Role extends string>(
   return [...new Set(roles)].filter((role) => role !== ANY_ROLE && !listedRoles.has(role));
 }
 
-/** Of numbers, texts and lists and objects of such. */
+/** A setting whose value is already plain data. */
 function plain<Value>(standard: Value & Recorded<Value>): Setting<Value> {
   return {
     standard,

@@ -1,4 +1,5 @@
-// The state, events and marks that one user may read. Views and `why` run on the filtered state, so they need no checks of their own.
+// Filters the state, events and marks down to what one user may read. Views and `why` run on the filtered state, so
+// they need no checks of their own.
 import type { Acls, Rule } from "../access/acls.ts";
 import type { Action, Permission, Subject } from "../access/actions.ts";
 import type { Caller } from "../access/callers.ts";
@@ -8,7 +9,7 @@ import { pathInId, taskSubject, workloadsOf } from "../access/workloads.ts";
 import type { ClusterState, Framework, Order } from "./model.ts";
 import type { Store } from "./stores.ts";
 
-/** A user and the ACLs as plain JSON: it crosses threads and is part of the key under which responses are shared. */
+/** A user and the ACLs as plain JSON, so that it can cross threads and be part of a response cache key. */
 export interface Reader {
   readonly caller: Caller | null;
   readonly acls: {
@@ -19,7 +20,7 @@ export interface Reader {
 
 const ALL_WORK = ["view_frameworks", "view_tasks", "view_executors", "view_services"] as const;
 
-/** Undefined for a user from whom nothing is hidden. */
+/** Returns undefined if the user may read everything. */
 export function readerOf(acls: Acls | null, caller: Caller | null): Reader | undefined {
   const all = [...ALL_WORK, "use_stores", "manage_tokens"] as const;
   if (all.every((permission) => mayDoToAll(acls, caller, permission))) return undefined;
@@ -47,7 +48,7 @@ export class ReadFilter {
     this.#seesAllWork = ALL_WORK.every((permission) => mayDoToAll(this.#acls, caller, permission));
   }
 
-  /** Sums of resources stay those of the whole cluster. */
+  /** Resource totals still cover the whole cluster. */
   state(state: ClusterState): ClusterState {
     const all = new Map(
       [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
@@ -82,7 +83,10 @@ export class ReadFilter {
     return this.#seesAllWork || OF_CLUSTER.test(kind);
   }
 
-  /** A kind that is not known to be harmless is hidden from a restricted user. @param now names the frameworks' owners */
+  /**
+   * Hides events from a restricted user unless they are known to be harmless.
+   * @param state used to look up framework owners
+   */
   seesEvent(event: { readonly kind: Order["kind"] }, now: ClusterState): boolean {
     const { store, frameworkId, taskId } = event as {
       readonly store?: Pick<Store, "owner" | "name">;
@@ -96,7 +100,7 @@ export class ReadFilter {
     return framework !== undefined && this.#sees("view_tasks", taskSubject(ownerOf(framework), taskId));
   }
 
-  /** Marks are stored as text, without the ids of what they name. */
+  /** Marks are stored as text without ids, so they can be filtered only by kind. */
   seesMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
     if (kind === "order" && OF_CREDENTIALS.test(text)) return this.#sees("manage_tokens", {});
     return this.#seesAllWork || kind === "election" || kind === "agent";
@@ -147,7 +151,10 @@ function ownerOf({ spec: { user, principal, name } }: Framework): Subject {
   return { user, ...(principal === null ? {} : { principal }), ...workloadsOf(name) };
 }
 
-/** The paths by which views reach an entry of the services' and the jobs' stores. The other entries are only read through these. */
+/**
+ * Returns the paths that guard an entry of the services or jobs store. Entries without paths are reached only through
+ * other entries.
+ */
 function pathsIn(key: string, value: string): readonly string[] | null {
   const [kind = ""] = key.split("/", 1);
   const id = key.slice(kind.length + 1);
@@ -157,6 +164,6 @@ function pathsIn(key: string, value: string): readonly string[] | null {
   if (kind === "job") return [pathOfJob(id)];
   if (kind !== "deployment") return [];
   const ids = [...value.matchAll(/"specId":"([^"\\]+)"/g)].map(([, each = "/"]) => each);
-  // A compressed deployment does not show its paths, and stays hidden.
+  // A compressed deployment does not reveal its paths, so it stays hidden.
   return ids.length === 0 ? null : ids;
 }

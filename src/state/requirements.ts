@@ -1,5 +1,5 @@
-// What frameworks ask for in their roles and what agents are, for the allocator's cycles: read from the state, so that a
-// restored state asks for the same.
+// Supplies the allocator with frameworks' per-role requirements and agents' attributes. They are read from the state,
+// so a restored state allocates identically.
 import type {
   AgentFacts,
   AllocateOptions,
@@ -12,8 +12,8 @@ import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
 
 /**
- * What cycles go by: the policy on record, and what frameworks ask for. The seed of what is drawn is made of the offers
- * that there were so far: a fact of the log, that is another after each cycle that offers something.
+ * Returns the options for an allocation cycle: the logged policy and the frameworks' requirements. The random seed is
+ * derived from the offer count, so it is reproducible from the log and changes after each cycle that makes offers.
  */
 export function allocateOptions(state: ClusterState, cache?: ConstraintCache): AllocateOptions {
   return {
@@ -28,13 +28,13 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
   };
 }
 
-/** By role, for a framework may ask for something in thousands of them. */
+/** Indexed by role, because a framework may have thousands of roles. */
 interface Asked {
   readonly constraints: ReadonlyMap<RoleName, RoleConstraints>;
   readonly minimums: ReadonlyMap<RoleName, Minimum>;
 }
 
-/** Reads what a framework asks for when it is first asked about: for as long as the state stays as it is. */
+/** Caches each framework's requirements on first use. Valid only while the state is unchanged. */
 function requirementsIn(state: ClusterState): RequirementsSource["requirementsOf"] {
   const known = new Map<FrameworkId, Asked>();
   return (frameworkId, role) => {
@@ -59,7 +59,7 @@ function factsOf(state: ClusterState, agentId: AgentId): AgentFacts {
   return spec?.facts ?? factsFromTexts(spec);
 }
 
-/** Of an agent that registered with an older version of this program: all attributes count as texts. */
+/** For agents that registered under an older version: treats all attributes as text. */
 function factsFromTexts(spec: AgentSpec | undefined): AgentFacts {
   const attributes = Object.entries(spec?.attributes ?? {}).map(([name, text]) => ({ name, text }));
   return { hostname: spec?.hostname ?? "", region: null, zone: null, attributes };

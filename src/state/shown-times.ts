@@ -1,17 +1,16 @@
-// Times that people read. What lasts is measured on the cluster's own clock; shown is what a wall clock says, or will say, at
-// that moment, as far as the newest entry tells.
+// Converts cluster times to wall-clock times for display, using the offset between the two clocks at the latest entry.
 import type { AgentVerdict, Explanation } from "../allocator/index.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { ClusterState } from "./model.ts";
 
 type Clocks = Pick<ClusterState, "time" | "wall">;
 
-/** @param moment on the cluster's clock; "never" stays that */
+/** @param clusterTime "never" is returned unchanged */
 export function shownAt({ time, wall }: Clocks, moment: Millis): Millis {
   return moment >= Number.MAX_SAFE_INTEGER ? moment : ((moment + wall - time) as Millis);
 }
 
-/** How long filters hold, and since when a role waits. */
+/** Converts the filter expiry times and the roles' wait times. */
 export function shownExplanation(
   clocks: Clocks,
   { roles, agents }: Explanation,

@@ -1,6 +1,6 @@
-// The whole state as bytes, and back; and its digest, by which replicas compare. The bytes are canonical: Maps in their
-// order, which is part of the state, and every object's fields in theirs. A state that was restored and goes on has the
-// same digests as one that never stopped. How a state is packed while it goes on is in checkpoint/walk.ts.
+// Encodes and decodes the whole state, and computes the digest that replicas compare. The encoding is canonical and
+// preserves the order of Map entries and object fields, so a restored state has the same digests as one that never
+// stopped. See checkpoint/walk.ts for incremental snapshots.
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Hash, NewHash } from "../kernel/ports.ts";
@@ -13,7 +13,7 @@ import type { ClusterState } from "./model.ts";
 
 export { createClusterState } from "./initial-state.ts";
 
-/** In one go: for tools and tests; a master takes its snapshots by a walk. Nobody asks for its digest. */
+/** Encodes the state in one step, without computing a digest. For tools and tests; masters use a walk. */
 export function encodeSnapshot(state: ClusterState): Uint8Array {
   const chunks: Uint8Array[] = [];
   const walk = beginWalk(state, undefined, () => NO_HASH);
@@ -30,12 +30,12 @@ export function decodeSnapshot(bytes: Uint8Array): Result<ClusterState, DecodeEr
   return decoder.end();
 }
 
-/** Lower-case hexadecimal SHA-256 of a snapshot's bytes. */
+/** Returns the lowercase hexadecimal SHA-256 of a snapshot's bytes. */
 export function digestOf(snapshot: Uint8Array): string {
   return bytesToHex(sha256(snapshot));
 }
 
-/** @param chunkUnitsMax as of the masters with whose digests it is to be compared, if not the default */
+/** @param chunkUnitsMax must match the masters whose digests are compared with this one */
 export function digest(state: ClusterState, chunkUnitsMax?: number, newHash?: NewHash): string {
   const walk = beginWalk(state, chunkUnitsMax, newHash);
   while (!walk.over()) walk.next();

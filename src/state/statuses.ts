@@ -1,4 +1,4 @@
-// Task states and the statuses that the master itself makes: they carry no uuid and are not acknowledged.
+// Task states, and the statuses that the master generates. These have no uuid and are not acknowledged.
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId, WallMillis } from "../kernel/ids.ts";
 
 export { isTerminal } from "../kernel/task-states.ts";
@@ -6,7 +6,7 @@ export { isTerminal } from "../kernel/task-states.ts";
 import { MESSAGE_CHARACTERS_MAX } from "./limits.ts";
 import type { Framework, FrameworkSpec, Task, TaskStateName, TaskStatus } from "./model.ts";
 
-/** Reasons that the master gives (reference, section e), without their prefix. */
+/** The TaskStatus reasons that the master uses, without the `REASON_` prefix. */
 export type MasterReason =
   | "AGENT_DRAINING"
   | "AGENT_REMOVED"
@@ -24,7 +24,7 @@ export type MasterReason =
 
 export interface MasterStatus {
   readonly taskId: TaskId;
-  /** Null when the framework did not say and nobody knows. */
+  /** Null if the task is unknown and the framework did not name an agent. */
   readonly agentId: AgentId | null;
   readonly executorId?: ExecutorId | null;
   readonly state: TaskStateName;
@@ -33,7 +33,7 @@ export interface MasterStatus {
   readonly unreachableSince?: Millis | null;
 }
 
-/** A TaskStatus by the master, in Mesos' shape. */
+/** Builds a master-generated TaskStatus in Mesos' shape. */
 export function masterStatus(parts: MasterStatus, wall: WallMillis): TaskStatus {
   const { executorId, unreachableSince } = parts;
   const wire: Record<string, unknown> = {
@@ -52,7 +52,7 @@ export function masterStatus(parts: MasterStatus, wall: WallMillis): TaskStatus 
   return { state: parts.state, uuid: null, at: wall, wire };
 }
 
-/** A status of a task that the cluster knows. */
+/** Builds a master-generated status for a known task. */
 export function statusOfTask(
   task: Task,
   parts: Pick<MasterStatus, "state" | "reason" | "message" | "unreachableSince">,
@@ -64,17 +64,17 @@ export function statusOfTask(
   );
 }
 
-/** What the framework knows of the task: the newest status sent to it. */
+/** Returns the state of the last status sent to the framework. */
 export function sentState(task: Task): TaskStateName {
   return task.statuses.at(-1)?.state ?? "TASK_STAGING";
 }
 
-/** The state for frameworks that know partitions; TASK_LOST for the others. */
+/** Returns `state` for partition-aware frameworks and TASK_LOST for the others. */
 export function orLost(framework: { readonly spec: FrameworkSpec }, state: TaskStateName): TaskStateName {
   return framework.spec.capabilities.includes("PARTITION_AWARE") ? state : "TASK_LOST";
 }
 
-/** The reference of a task in events. */
+/** Returns the ids that identify a task in events. */
 export function refOf(
   framework: Framework,
   task: Task,

@@ -1,48 +1,48 @@
-// What frameworks keep in the cluster: keys with versions, in stores that belong to a principal under a name. A revision is the
-// number of events that the log had held by then, so it grows over all stores, and never comes twice.
+// Frameworks' key-value stores. A store has an owner, a name and versioned keys. A revision is the cluster's event
+// count at the time of a change, so revisions are unique and increase across all stores.
 import type { FrameworkId } from "../kernel/ids.ts";
 import { ownText } from "../kernel/own-text.ts";
 import { STORE_ENTRY_CHARACTERS } from "./limits.ts";
 
-/** Longer texts have memory of their own when they are read from the log (msgpackr). */
+/** msgpackr decodes longer strings into their own memory, so they need no copy. */
 const CUT_CHARACTERS_MAX = 128;
 
 export interface Stores {
   /** By `storeIdOf`; at most STORES_MAX. */
   all: Map<string, Store>;
-  /** The newest changes, oldest first, for who asks what has changed since; by what `changeIdOf` gives. */
+  /** Recent changes for watchers, oldest first, keyed by `changeIdOf`. */
   recent: Map<string, RecentChange>;
-  /** What these take, as `charactersOfChange` counts. */
+  /** The total size of `recent`, as counted by `changeSize`. */
   recentCharacters: number;
-  /** Of changes up to this revision there may be some that are no longer known. */
+  /** Changes up to this revision may have been evicted. */
   forgotten: number;
 }
 
-/** There is one as long as it has keys. */
+/** A store exists only while it has keys. */
 export interface Store extends StoreName {
-  /** With which it goes; left out if it goes with none. */
+  /** The store is removed with this framework, if set. */
   frameworkId?: FrameworkId;
   entries: Map<string, StoredEntry>;
-  /** What they take, as `charactersOf` counts. */
+  /** The total size of `entries`, as counted by `entrySize`. */
   characters: number;
 }
 
 export interface StoreName {
-  /** A principal; "" for whoever comes without one. */
+  /** A principal, or "" for anonymous clients. */
   readonly owner: string;
   readonly name: string;
 }
 
 export interface StoreValue {
   readonly key: string;
-  /** Of a secret what came of its encryption. */
+  /** Ciphertext if the value is a secret. */
   readonly value: string;
   readonly secret?: true;
 }
 
-/** Never changed, but replaced. */
+/** Immutable. */
 export interface StoredEntry extends StoreValue {
-  /** Revision of its last change. */
+  /** The revision of the last change. */
   readonly version: number;
 }
 
@@ -57,30 +57,27 @@ export function noStores(): Stores {
   return { all: new Map(), recent: new Map(), recentCharacters: 0, forgotten: 0 };
 }
 
-/** Names of stores have no slash. */
+/** Unambiguous, because store names contain no slash. */
 export function storeIdOf({ owner, name }: StoreName): string {
   return `${owner}/${name}`;
 }
 
-/** @param id by which its maker knows it, without a slash; none if undefined */
+/** @param id the client's idempotency key, if any; contains no slash */
 export function changeIdOf(storeId: string, id: string | undefined, revision: number): string {
   return id === undefined ? `${revision}` : `${storeId}/${id}`;
 }
 
-/**
- * What there is under that name for the owner. What was kept while nobody had to say who they are is there for whoever has no
- * store of that name.
- */
+/** Finds the owner's store. Falls back to an unowned store of that name, created before authentication was enabled. */
 export function findStore({ all }: Stores, { owner, name }: StoreName): Store | undefined {
   return all.get(storeIdOf({ owner, name })) ?? all.get(storeIdOf({ owner: "", name }));
 }
 
-/** Many small entries take memory too. */
+/** Returns the entry's size in characters, including a fixed overhead. */
 export function charactersOf({ key, value }: StoreValue): number {
   return STORE_ENTRY_CHARACTERS + key.length + value.length;
 }
 
-/** The same in memory of its own: an entry may stay for long after those that came with it. */
+/** Copies the entry's strings, so that a long-lived entry does not retain the buffer it was decoded from. */
 export function ownEntry(entry: StoredEntry): StoredEntry {
   const { key, value } = entry;
   return { ...entry, key: ownText(key), value: value.length > CUT_CHARACTERS_MAX ? value : ownText(value) };

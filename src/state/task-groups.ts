@@ -1,10 +1,10 @@
-// Task groups: what is launched together reaches its agent together, and until it has is killed together.
+// Task groups. A group is delivered to its agent as a whole, and killed as a whole until it has been delivered.
 import type { TaskGroupLaunched, TaskLaunched } from "./events.ts";
 import { taskOf } from "./lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
 import { pairsOf } from "./pairs.ts";
 
-/** The launches that the event stands for: one, or those of a group, of which the first starts the executor. */
+/** Expands the event into single launches. In a group, the first launch starts the executor. */
 export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly TaskLaunched[] {
   if (event.kind === "TaskLaunched") return [event];
   const { frameworkId, agentId, role, executor, tasks } = event;
@@ -17,7 +17,7 @@ export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly Ta
   }));
 }
 
-/** The agent's tasks that are live or unreachable, by the number of their group; in the order of their launch. */
+/** Returns the agent's live and unreachable tasks by group number, in launch order. */
 export function groupsOn(state: ClusterState, agent: Agent): ReadonlyMap<number, readonly Task[]> {
   const groups = new Map<number, Task[]>();
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
@@ -30,7 +30,7 @@ export function groupsOn(state: ClusterState, agent: Agent): ReadonlyMap<number,
   return groups;
 }
 
-/** All tasks of its group that are remembered, itself among them. */
+/** Returns all retained tasks of the task's group, including itself. */
 export function groupOf({ tasks, unreachableTasks, completedTasks }: Framework, task: Task): readonly Task[] {
   const number = task.group?.number;
   if (number === undefined) return [task];

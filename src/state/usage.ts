@@ -1,5 +1,4 @@
-// What is in use on an agent, and whether uses fit into a total together: one after the other, so that a port that is
-// used twice does not pass because a union counts it once.
+// Resource usage on an agent. Uses are subtracted one by one, because a union would hide a port that is used twice.
 import { contains, has, type Resources, withoutExclusive } from "../allocator/index.ts";
 import type { FrameworkId, TaskId } from "../kernel/ids.ts";
 import { executorsOn } from "./evolve/executors.ts";
@@ -8,8 +7,8 @@ import type { Agent, ClusterState } from "./model.ts";
 import { pairsOf } from "./pairs.ts";
 
 /**
- * What tasks and executors hold on the agent, or will hold again when it comes back; without offers.
- * @param comesBack whether a task that is unreachable with the agent will; all by default
+ * Yields the resources that tasks and executors hold on the agent, or will hold when it returns. Offers are excluded.
+ * @param willReturn selects the unreachable tasks to count; all by default
  */
 export function* usesOf(
   state: ClusterState,
@@ -24,13 +23,13 @@ export function* usesOf(
   for (const [, executor] of executorsOn(state, agent)) yield executor.resources;
 }
 
-/** Whether a task or an executor holds any of the resources. */
+/** Returns true if a task or an executor holds any of the resources. */
 export function isInUse(uses: Iterable<Resources>, resources: Resources): boolean {
   for (const use of uses) if (resources.some((resource) => has(use, resource))) return true;
   return false;
 }
 
-/** What is left of the total, all that is shared among it; null if the uses do not fit. */
+/** Returns the total minus the uses, or null if they do not fit. Shared resources are not subtracted. */
 export function leftOf(total: Resources, uses: Iterable<Resources>): Resources | null {
   let left = total;
   for (const use of uses) {

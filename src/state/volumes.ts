@@ -1,12 +1,15 @@
-// Persistent volumes among resources: which there are, and which one a framework means. What a volume is used as
-// (`DiskInfo.volume`: path and mode) may differ from use to use, so it does not tell volumes apart.
+// Finds and identifies persistent volumes among resources. A volume's mount settings (`DiskInfo.volume`: path and mode)
+// may differ between uses, so they are not part of its identity.
 import { type Meta, metaOf } from "../allocator/meta.ts";
 import { makeResources } from "../allocator/resource-parts.ts";
 import type { Resource, Resources } from "../allocator/resources.ts";
 import { asId, type RoleName } from "../kernel/ids.ts";
 import type { AgentVolume } from "./model.ts";
 
-/** @param stamp grows with every operation: the `since` of volumes that are new. Undefined if there never were any */
+/**
+ * Returns the agent's volumes after an operation, or undefined if it never had any.
+ * @param stamp the `since` for new volumes; increases with every operation
+ */
 export function volumesAfter(
   before: readonly AgentVolume[] | undefined,
   consumed: Resources,
@@ -23,7 +26,7 @@ export function volumesAfter(
   return [...left, ...fresh.map((volume) => ({ ...volume, since: stamp }))];
 }
 
-/** Each once, also if it is in more than one part. */
+/** Returns each volume once. */
 export function volumesIn(resources: Resources): readonly Omit<AgentVolume, "since">[] {
   const volumes = new Map<string, Omit<AgentVolume, "since">>();
   for (const { meta } of resources) {
@@ -37,10 +40,7 @@ export function keyOf({ role, id }: Pick<AgentVolume, "role" | "id">): string {
   return JSON.stringify([role, id]);
 }
 
-/**
- * The resources with each volume as it is among those that there are, whatever path and mode it is to be used with; one
- * that is not there stays as it was.
- */
+/** Replaces each volume with the matching known one, ignoring mount settings. Unknown volumes are left unchanged. */
 export function withKnownVolumes(resources: Resources, known: Resources): Resources {
   if (!resources.some(isVolume)) return resources;
   const byVolume = new Map(known.filter(isVolume).map((resource) => [volumeText(resource), resource.meta]));
@@ -66,7 +66,7 @@ function volumeOf({ disk, reservations = [] }: Meta): Omit<AgentVolume, "since">
   return { role, id, source: { type: source.type ?? "UNKNOWN", root } };
 }
 
-/** All but how it is used and by whom it was made, which Mesos does not compare either. */
+/** Returns a comparison key without the mount settings and the principal, which Mesos also ignores. */
 function volumeText({ name, meta }: Resource): string {
   const { disk, ...rest } = metaOf(meta);
   const { volume: _volume, persistence, ...source } = disk ?? {};

@@ -1,6 +1,6 @@
-// "Why does my framework get no offers?", "why is my task still pending?": the allocator's explanation of the next
-// cycle, with what only the cluster knows: who holds an agent, since when, and what a task waits for. Plain data; the
-// words are for whoever shows it.
+// Explains why a framework gets no offers or a task is still pending. Combines the allocator's explanation of the next
+// cycle with cluster state: which frameworks hold each agent and since when, and what a task is waiting for. The report
+// is plain data; the CLI and the web UI render it.
 import { taskSubject, workloadsOf } from "../access/workloads.ts";
 import {
   type AgentVerdict,
@@ -22,7 +22,7 @@ import { shownAt, shownExplanation } from "./shown-times.ts";
 import { groupOf } from "./task-groups.ts";
 
 export interface WhyReport {
-  /** The wall time at the moment that is explained. */
+  /** The wall-clock time of the explained state. */
   readonly at: Millis;
   readonly framework: {
     readonly id: FrameworkId;
@@ -30,22 +30,24 @@ export interface WhyReport {
     readonly connection: ConnectionView;
     readonly offers: readonly OfferView[];
   };
-  /** Null unless a task was asked about. */
+  /** Null unless the subject is a task. */
   readonly task: TaskView | null;
   readonly wanted: Resources;
-  /** Null for a framework that is completed: it competes no more. */
+  /** Null for a completed framework. */
   readonly roles: Explanation["roles"] | null;
   readonly agents: readonly AgentView[];
-  /** Machines that operators have taken down: agents of theirs are nobody's until they are up again. At most MACHINES_SHOWN_MAX. */
+  /** Machines that are down for maintenance, at most MACHINES_LISTED_MAX. */
   readonly machinesDown: readonly string[];
-  /** What operators have asked for last of this framework, its roles, its task's agent and agents that are kept out; left out if nothing. */
+  /**
+   * Recent operator actions on the framework, its roles, the task's agent and excluded agents. Omitted if there are
+   * none.
+   */
   readonly orders?: readonly Order[];
 }
 
-/** Machines that are down that are named. */
 const MACHINES_SHOWN_MAX = 10;
 
-/** Without the id of its stream, by which it is known to be who it is. */
+/** Omits the stream id, which acts as the framework's credential. */
 export type ConnectionView =
   | { readonly kind: "connected" }
   | Exclude<Framework["connection"], { readonly kind: "connected" }>;
@@ -57,7 +59,7 @@ export interface OfferView {
   readonly role: RoleName;
   readonly resources: Resources;
   readonly madeAt: Millis;
-  /** Others hold some of it and may use it first. */
+  /** The offer overlaps others, whose frameworks may use the resources first. */
   readonly optimistic?: true;
 }
 
@@ -69,18 +71,17 @@ export interface TaskView {
   readonly agentConnection: Agent["connection"]["kind"] | "gone";
   readonly launchedAt: Millis;
   readonly killAsked: boolean;
-  /** A status that the framework has not acknowledged: it keeps later ones from being sent. */
+  /** The state of an unacknowledged update, which blocks later ones. */
   readonly unacknowledged: Task["state"] | null;
   readonly resources: Resources;
-  /** What it was launched together with; left out if with nothing. */
   readonly group?: GroupView;
 }
 
 export interface GroupView {
   readonly size: number;
-  /** Those that are remembered, itself among them; at most GROUP_TASKS_SHOWN_MAX. */
+  /** The retained tasks of the group, including this one. At most GROUP_TASKS_LISTED_MAX. */
   readonly taskIds: readonly TaskId[];
-  /** Of all its tasks, and of their executor while that lives. */
+  /** The sum over all tasks, plus the executor while it is running. */
   readonly resources: Resources;
 }
 
@@ -88,11 +89,11 @@ const GROUP_TASKS_SHOWN_MAX = 10;
 
 export interface AgentView extends AgentVerdict {
   readonly hostname: string;
-  /** Why operators keep it out of the offers; null if none does. */
+  /** Set if an operator has deactivated or drained the agent. */
   readonly keptOut: KeptOut | null;
-  /** When its machine is planned to be down; null if it is not. */
+  /** The start of the machine's scheduled maintenance, or null. */
   readonly unavailableFrom: Millis | null;
-  /** Who holds something of it. */
+  /** The frameworks that use or are offered resources of the agent. */
   readonly holders: readonly Holder[];
 }
 
@@ -106,9 +107,9 @@ export interface Holder {
   readonly name: string;
   readonly used: Resources;
   readonly offered: Resources;
-  /** When the oldest of its outstanding offers was made; null if there is none. */
+  /** The time of the framework's oldest outstanding offer on the agent, or null. */
   readonly offeredSince: Millis | null;
-  /** Where optimistic offers are made: from when on that offer keeps its resources from nobody. */
+  /** With optimistic offers enabled: when that offer's resources may also be offered to other frameworks. */
   readonly sharedFrom?: Millis;
 }
 
@@ -116,14 +117,13 @@ export type WhySubject =
   | { readonly frameworkId: FrameworkId }
   | { readonly frameworkId: FrameworkId; readonly taskId: TaskId };
 
-/** `tepui run --name big` calls its framework so. */
+/** `tepui run --name big` names its framework "run big". */
 const RUN_PREFIX = "run ";
 
 /**
- * The frameworks and tasks that a text may mean: first those of which it is the id, or the name of a framework; then tasks
- * and runs of that name, those that go on before those that are over; and if there is none of all that, the frameworks
- * in the role of that name.
- * @param isCalled whether the text is the task's name
+ * Resolves a search text to frameworks and tasks. Id matches and framework name matches come first, then tasks and runs
+ * with that name, live ones before completed ones. If nothing matches, returns the frameworks in the role of that name.
+ * @param hasName returns true if the text is the task's name
  */
 export function findSubjects(
   state: ClusterState,
@@ -156,9 +156,7 @@ function inRole(state: ClusterState, role: string): readonly WhySubject[] {
   return members.map(({ id }) => ({ frameworkId: id }));
 }
 
-/**
- * @param wanted what a task would need; what the subject's task has, or the whole group of it, if that is not given
- */
+/** @param wanted the resources to explain; defaults to those of the subject's task or its whole group */
 export function why(
   state: ClusterState,
   now: Millis,
@@ -276,7 +274,7 @@ function keptOutBy({ since, drain }: Deactivation): KeptOut {
   return drain === null ? { kind: "deactivated", since } : { kind: drain.state, since: drain.since };
 }
 
-/** Of nanoseconds; at most the last moment that a date can be. */
+/** Converts nanoseconds to milliseconds, capped at the maximum Date. */
 function millisOf(nanos: bigint): Millis {
   return Math.min(Number(nanos / 1_000_000n), LAST_DATE_MS) as Millis;
 }
@@ -332,7 +330,7 @@ function push<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): voi
   else list.push(value);
 }
 
-/** The report as it is read outside: resources as text (`cpus:1; mem:64`), whole numbers as numbers. */
+/** The report's JSON shape: resources as text (`cpus:1; mem:64`) and bigints as numbers. */
 export type Readable<Part> = Part extends string | number | boolean | null
   ? Part
   : Part extends bigint
@@ -353,11 +351,11 @@ const RESOURCE_FIELDS: ReadonlySet<string> = new Set([
   "offered",
 ] satisfies (keyof AgentView | keyof Holder | keyof WhyReport | keyof OfferView)[]);
 
-/** JSON of a `Readable<WhyReport>`. */
+/** Serializes the report as a `Readable<WhyReport>`. */
 export function whyJson(report: WhyReport): string {
   return JSON.stringify(report, (field, value: unknown) => {
     if (typeof value === "bigint") return Number(value);
-    // Figures of quotas have some of these names too.
+    // Quota figures use some of the same field names but are not arrays.
     return RESOURCE_FIELDS.has(field) && Array.isArray(value) ? format(value as Resources) : value;
   });
 }

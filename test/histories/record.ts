@@ -1,7 +1,7 @@
-// Records a member's log for test/histories: a seeded life of a cluster with every kind of event in it, written by this
-// version of the program. Run for each new version of the log or event format until that is released, never again for an
-// old one: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, and git add --force, for *.log is
-// ignored. It looks for a life that has every kind of event in it.
+// Records a master's log for test/histories: a seeded cluster history that contains every event kind. Rerun it for a
+// new log or event format until that format is released, and never for a released one.
+// Usage: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, then git add --force, because *.log is
+// ignored.
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import zlib from "node:zlib";
@@ -24,15 +24,15 @@ import { begin, take } from "../unit/state/random-commands.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
-/** The members of before are gone then. */
+/** The step at which the last old master has been upgraded. */
 const FORMAT_RAISED_AT = 60;
 const SNAPSHOT_AT = 150;
 const MEMBERSHIP_AT = 40;
 const TERM_CHANGE_AT = 180;
-/** Raft's own, which the cluster's count does not know. */
+/** Raft's own entries, which the test cluster does not count. */
 const ENTRIES_BEFORE_SNAPSHOT = 1;
 
-/** After the entry that adds a member. */
+/** The membership after a second member is added. */
 const GROWN = {
   voters: [asId<MemberId>("m1"), asId<MemberId>("m2")],
   outgoing: [],
@@ -46,14 +46,14 @@ const GROWN = {
 
 interface Life {
   readonly entries: readonly Entry[];
-  /** Of the state after so many entries. */
+  /** The state after `snapshotAfter` entries. */
   readonly snapshot: Uint8Array;
   readonly snapshotAfter: number;
 }
 
 const SEEDS_MAX = 100;
 
-/** @throws Error if there is none: then add to what is done in any case */
+/** @throws Error if no seed covers every kind; add a scripted step to `rare` then */
 function lifeWithAllKinds(): Life {
   let missing: readonly string[] = [];
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
@@ -64,7 +64,7 @@ function lifeWithAllKinds(): Life {
     if (missing.length === 0 || lacking.length < missing.length) missing = lacking;
   }
   throw new Error(
-    `no life of ${SEEDS_MAX} has all kinds of events; the best one lacks ${missing.join(", ")}`,
+    `none of ${SEEDS_MAX} seeds covers all event kinds; the best one lacks ${missing.join(", ")}`,
   );
 }
 
@@ -101,7 +101,7 @@ function live(seed: string): Life {
   return { entries: cluster.log, snapshotAfter, snapshot: snapshot ?? new Uint8Array(0) };
 }
 
-/** What random commands hardly ever lead to. @returns whether it could be done */
+/** The following steps produce events that random commands rarely do. Each returns false if it cannot run yet. */
 function refuseOperation(cluster: Cluster): boolean {
   cluster.allocate();
   const [offer] = cluster.state.offers.values();
@@ -120,7 +120,7 @@ function answerInverseOffer(cluster: Cluster): boolean {
   return false;
 }
 
-/** For as long as no agent is on the machine, random commands leave the plan alone. */
+/** Random commands leave this machine's schedule alone, because no agent runs on it. */
 const REPAIRED = { hostname: "repaired" };
 
 function planMaintenance(cluster: Cluster): boolean {
@@ -163,7 +163,7 @@ function adoptStore(cluster: Cluster): boolean {
   return true;
 }
 
-/** Again and again, until they are acknowledged. */
+/** Triggers a retry of unacknowledged operation statuses. */
 function tellOperations(cluster: Cluster): boolean {
   if (cluster.state.operations.size === 0) return false;
   cluster.wait(20_000);
@@ -172,7 +172,7 @@ function tellOperations(cluster: Cluster): boolean {
   );
 }
 
-/** What agents with thousands of tasks would bring about. */
+/** Adds the events that normally require an agent with thousands of tasks. */
 function happenInParts({ state, log }: Cluster): boolean {
   const agent = [...state.agents.values()].find(({ tasks }) => tasks.size > 0);
   const [frameworkId] = state.frameworks.keys();
@@ -233,7 +233,7 @@ async function write(folder: string): Promise<void> {
   await log.archived();
   await log.close();
 
-  /** Entries of a leader that was not followed are replaced; the new one begins with a no-op. */
+  /** Overwrites the uncommitted entries of a deposed leader. The new leader starts with a no-op. */
   async function changeTerm(): Promise<void> {
     for (const lost of entries.slice(0, 3)) await append(encodeEntry(lost, format), 2);
     index -= 3;
@@ -247,7 +247,7 @@ async function write(folder: string): Promise<void> {
   }
 }
 
-/** What test/unit/log/histories.test.ts compares. */
+/** Computes the expectations for test/unit/log/histories.test.ts. */
 async function expectedOf(folder: string): Promise<object> {
   const kinds = new Set<string>();
   let last = { index: 0, term: 0 };

@@ -1,4 +1,5 @@
-// The allocator's part of the keeper: by what its functions change.
+// Copy-on-write tracking for the allocator's state. Each method preserves the parts that an allocator function is about
+// to change.
 
 import { factsOf, isPlain } from "../../allocator/meta.ts";
 import type { AllocatorState, Client, ClientNumber, Filter } from "../../allocator/model.ts";
@@ -26,13 +27,13 @@ export class AllocatorKeeper {
     this.#images = images;
   }
 
-  /** That the agent comes, goes, or has another total. */
+  /** Call before an agent is added or removed, or its total changes. */
   agents(): void {
     this.#images.keepList(SECTIONS.allocatorAgents, this.#state.agents, entriesOf);
     this.#images.keepList(SECTIONS.allocator, this.#state.totals, entriesOf);
   }
 
-  /** What is held, free or filtered on the agent. */
+  /** Call before the agent's allocations, free resources or filters change. */
   agent(agentId: AgentId): void {
     this.#images.keepList(SECTIONS.allocator, this.#state.withFree, keysOf);
     const entry = this.#state.agents.get(agentId);
@@ -41,7 +42,7 @@ export class AllocatorKeeper {
     this.reserved(entry.total);
   }
 
-  /** That roles to which some of the resources are reserved have more or less of them free. */
+  /** Call before the free amount of these resources changes. Preserves the roles they are reserved for. */
   reserved(resources: Resources): void {
     if (isPlain(resources)) return;
     this.#images.keepList(SECTIONS.allocator, this.#state.roles, entriesOf);
@@ -51,7 +52,7 @@ export class AllocatorKeeper {
     }
   }
 
-  /** That the framework takes or gives back resources of the agent in that role: allocateTo, hold, recover. */
+  /** Call before allocateTo, hold or recover changes the framework's allocation in this role on the agent. */
   holding(frameworkId: FrameworkId, role: RoleName, agentId: AgentId): void {
     this.agent(agentId);
     if (this.#images.isRead(SECTIONS.allocator)) return;
@@ -61,7 +62,7 @@ export class AllocatorKeeper {
     if (number !== undefined) this.client(number);
   }
 
-  /** That clients of the framework come or go, and roles with them. */
+  /** Call before the framework's clients, and with them roles, are added or removed. */
   clients(frameworkId: FrameworkId): void {
     const { frameworks, clients, roles } = this.#state;
     this.#images.keepList(SECTIONS.allocator, frameworks, entriesOf);
@@ -71,7 +72,7 @@ export class AllocatorKeeper {
     if (entry !== undefined) this.#images.keepObject(SECTIONS.allocator, entry, copyFrameworkEntry);
   }
 
-  /** Everything that follows from what the framework says of itself, filters aside. */
+  /** Call before the framework's spec changes. Does not preserve filters. */
   terms(frameworkId: FrameworkId, roles: readonly RoleName[]): void {
     this.clients(frameworkId);
     for (const role of roles) this.role(role);
@@ -82,7 +83,7 @@ export class AllocatorKeeper {
     }
   }
 
-  /** That filters of the framework end, in all its roles: clearFilters. */
+  /** Call before clearFilters removes the framework's filters in all its roles. */
   filtersOfFramework(frameworkId: FrameworkId): void {
     for (const number of this.#state.frameworks.get(frameworkId)?.clients.values() ?? []) {
       for (const agentId of this.#state.clients.get(number)?.filtered.keys() ?? []) {
@@ -91,7 +92,7 @@ export class AllocatorKeeper {
     }
   }
 
-  /** That a filter of the framework in that role begins on the agent: addFilter. */
+  /** Call before addFilter adds a filter for the framework and role on the agent. */
   filtersOfRole(frameworkId: FrameworkId, role: RoleName, agentId: AgentId, until: Millis): void {
     const number = this.#state.frameworks.get(frameworkId)?.clients.get(role);
     if (number === undefined) return;
@@ -99,7 +100,7 @@ export class AllocatorKeeper {
     this.#bucket(until);
   }
 
-  /** That filters end because their time has come: expireFilters. */
+  /** Call before expireFilters. */
   expired(now: Millis): void {
     for (const [until, { agentIds, clients }] of this.#state.expiries.buckets) {
       if (until > now) continue;
@@ -110,7 +111,7 @@ export class AllocatorKeeper {
     }
   }
 
-  /** That the agent is forgotten with all that is held and filtered on it: removeAgent. */
+  /** Call before removeAgent drops the agent with its allocations and filters. */
   agentRemoved(agentId: AgentId): void {
     this.agents();
     this.filtersOnAgent(agentId);
@@ -121,20 +122,20 @@ export class AllocatorKeeper {
     }
   }
 
-  /** That all filters on the agent end: clearFiltersOfAgent. */
+  /** Call before clearFiltersOfAgent. */
   filtersOnAgent(agentId: AgentId): void {
     const filters = this.#state.agents.get(agentId)?.filters;
     for (const number of filters?.keys() ?? []) this.#filters(agentId, number);
   }
 
-  /** That roles get weights or quotas, and so come or go. */
+  /** Call before the roles' weights or quotas change, which may add or remove roles. */
   policies(roles: readonly RoleName[]): void {
     this.#images.keepList(SECTIONS.allocator, this.#state.roles, entriesOf);
     this.#images.keepList(SECTIONS.allocator, this.#state.quotas, keysOf);
     for (const role of roles) this.role(role);
   }
 
-  /** And those above it: what a role holds they hold as well. */
+  /** Also preserves the role's ancestors, whose sums include it. */
   role(role: RoleName): void {
     for (const each of withAncestors(role)) {
       const entry = this.#state.roles.get(each);

@@ -1,4 +1,4 @@
-// The allocator's part of restore.ts.
+// Restores the allocator's state from snapshot units. See restore.ts.
 import { sharedWith } from "../../allocator/filters.ts";
 import type {
   AgentEntry,
@@ -21,14 +21,14 @@ type FrameworkValue = readonly [
   boolean,
   boolean,
   Entries<RoleName, ClientNumber>,
-  /** refined, revocable, shared, regionAware; absent if it is capable of nothing special. */
+  /** refined, revocable, shared, regionAware. Omitted if all are false. */
   (readonly [boolean, boolean, boolean, boolean])?,
 ];
 type RoleHead = Pick<RoleEntry, "weightMillis" | "given" | "liveClients">;
-/** given, liveClients, allocated; absent while no role is below. */
+/** given, liveClients, allocated. Omitted if the role has no children. */
 type OwnValue = readonly [number, number, Entries<string, number>];
 type Amounts = Entries<string, number>;
-/** The quota's guarantees and limits, reservedFree, revocable; absent while there is nothing of it. */
+/** Quota (guarantees and limits), reservedFree, revocable. Omitted if all are empty. */
 type PolicyValue = readonly [readonly [Amounts, Amounts] | null, Amounts, Amounts];
 type RoleValue = readonly [
   RoleName,
@@ -38,7 +38,7 @@ type RoleValue = readonly [
   (OwnValue | null)?,
   PolicyValue?,
 ];
-/** Since when it waits is said only where that is kept. */
+/** `waitsSince` is omitted when it is null. */
 type ClientHead = Omit<Client, "waitsSince"> & { readonly waitsSince?: Millis | null };
 type ClientValue = readonly [ClientNumber, ClientHead, Entries<string, number>];
 type AgentValue = readonly [
@@ -46,7 +46,7 @@ type AgentValue = readonly [
   AgentEntry,
   Entries<ClientNumber, Resources>,
   Entries<ClientNumber, Filter[]>,
-  /** Absent unless it is remote. */
+  /** Present only for an agent in a remote region. */
   true?,
 ];
 
@@ -77,7 +77,7 @@ function addFramework({ state }: Draft, [id, active, gpu, clients, special]: Fra
   state.allocator.frameworks.set(id, { active, gpu, regionAware, takes, clients: new Map(clients) });
 }
 
-/** Those above come before. */
+/** Parent roles precede their children in the snapshot. */
 function addRole({ state }: Draft, [name, role, allocated, numbers, own, policy]: RoleValue): void {
   const { roles } = state.allocator;
   const clients = new Map<ClientNumber, true>();
@@ -111,7 +111,7 @@ function addBucket(draft: Draft, [until, count]: readonly [Millis, number]): voi
   draft.bucket = bucket;
 }
 
-/** Filters share the agent's lists of resources, as they do where they are made: there may be millions of them. */
+/** Filters share the agent's resource lists, as they did when created, because there may be millions of filters. */
 function addAgent({ state }: Draft, [id, entry, allocations, filters, remote]: AgentValue): void {
   const free = equal(entry.free, entry.total) ? entry.total : entry.free;
   const agent = {

@@ -1,4 +1,4 @@
-// The allocator's part of the units.
+// Serializes the allocator's state as snapshot units.
 import type {
   AgentEntry,
   AllocatorState,
@@ -12,7 +12,7 @@ import type { BeforeImages } from "./before-images.ts";
 import { entriesOf, keysOf } from "./parts.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 
-/** Everything but the agents. */
+/** Yields everything except the agents. */
 export function* allocatorUnits(state: AllocatorState, images: BeforeImages): Generator<Unit, void> {
   for (const [id, entry] of images.list(state.frameworks, entriesOf)) {
     yield unit(TAGS.allocatorFramework, frameworkValue(id, images.object(entry)));
@@ -50,7 +50,7 @@ function* expiryUnits(expiries: Expiries, images: BeforeImages): Generator<Unit,
   }
 }
 
-/** What it is capable of is said only of those that are capable of something special. */
+/** Capabilities are written only if at least one is set. */
 function frameworkValue(id: FrameworkId, entry: FrameworkEntry): unknown {
   const { active, gpu, regionAware, takes, clients } = entry;
   const value = [id, active, gpu, [...clients]];
@@ -59,8 +59,8 @@ function frameworkValue(id: FrameworkId, entry: FrameworkEntry): unknown {
 }
 
 /**
- * The roles below follow from the names; its own frameworks' part is said only if there are any, for otherwise it is the
- * role's. Their amounts are sorted, so that it does not matter when they were first told apart.
+ * Children are derived from role names on restore. `own` is written only if the role has children; otherwise it equals
+ * the role's totals. Its amounts are sorted so that the bytes do not depend on when the first child was added.
  */
 function roleValue(name: RoleName, entry: RoleEntry): unknown {
   const { weightMillis, given, liveClients, allocated, clients } = entry;
@@ -75,7 +75,7 @@ function ownValue({ given, liveClients, allocated }: OwnFrameworks): unknown {
   return [given, liveClients, sorted(allocated)];
 }
 
-/** Quota, and what counts against it beside what is allocated; null if there is nothing of it. */
+/** Returns the quota, the free reserved amounts and the revocable amounts, or null if all are empty. */
 function policyValue({ quota, reservedFree, revocable }: RoleEntry): unknown {
   if (quota === null && reservedFree.size === 0 && revocable.size === 0) return null;
   const quotaValue = quota === null ? null : [sorted(quota.guarantees), sorted(quota.limits)];
@@ -92,7 +92,7 @@ function agentValue(id: AgentId, entry: AgentEntry): unknown {
   return remote ? [...value, true] : value;
 }
 
-/** Those who are aware of regions are counted only where there are any. */
+/** The region-aware counts are omitted when they are zero. */
 export function liveValue({ all, gpu, regionAware, both }: AllocatorState["live"]): unknown {
   return regionAware === 0 ? { all, gpu } : { all, gpu, regionAware, both };
 }

@@ -1,8 +1,9 @@
-// What the state was like when a walk over it began: copies of the parts that have changed since, made before the
-// change. A part that has not changed is its own image. Parts are told apart by identity; each is read once, which
-// drops its copy. Which parts an event changes is said in event-kinds, in what order they are read in units.ts.
+// Before-images give a snapshot walk a consistent view of the state. A part is copied just before it first changes; an
+// unchanged part is read directly. Parts are keyed by identity, and reading a part drops its copy, so each may be read
+// only once.
+// event-kinds declares which parts an event changes. units.ts defines the read order.
 
-/** The parts of the walk, in its order: small ones that change often come first, so that few copies are needed. */
+/** The sections of a walk, in order. Small, frequently changing sections come first to minimize copying. */
 export const SECTIONS = {
   lists: 0,
   allocator: 1,
@@ -22,12 +23,12 @@ export class BeforeImages {
   readonly #walked = new Set<object>();
   #section = 0;
 
-  /** The walk has read all sections before this one. */
+  /** Marks all earlier sections as read. */
   enter(section: Section): void {
     this.#section = section;
   }
 
-  /** All parts of that owner are read. */
+  /** Marks all parts of the owner as read. */
   leave(owner: object): void {
     this.#walked.add(owner);
   }
@@ -36,18 +37,18 @@ export class BeforeImages {
     return section < this.#section || (owner !== undefined && this.#walked.has(owner));
   }
 
-  /** Copies now held. */
+  /** Returns the number of copies currently held. */
   size(): number {
     return this.#objects.size + this.#lists.size;
   }
 
-  /** The object is about to change. */
+  /** Call before the object changes. */
   keepObject<Part extends object>(section: Section, part: Part, copy: (part: Part) => Part): void {
     if (section < this.#section || this.#objects.has(part)) return;
     this.#objects.set(part, copy(part));
   }
 
-  /** What the Map or array holds is about to change; `list` says what of it the walk reads. */
+  /** Call before the contents of the Map or array change. `list` extracts the items that the walk reads. */
   keepList<Source extends object, Item>(
     section: Section,
     source: Source,
@@ -64,7 +65,7 @@ export class BeforeImages {
     return copy as Part;
   }
 
-  /** A list of its own, which later changes leave alone. `list` is the same function as in `keepList`. */
+  /** Returns a copy that later changes do not affect. `list` must be the function passed to `preserveList`. */
   list<Source extends object, Item>(
     source: Source,
     list: (source: Source) => readonly Item[],

@@ -1,23 +1,23 @@
-// A million tasks have few roles, states, agents and sets of resources between them. In a snapshot each task has its own
-// copies; in memory equal ones are one, which is half of the memory and less than half of the objects that the garbage
-// collector walks.
+// Interns the roles, states, agent ids and resources of restored tasks. A snapshot holds a copy per task, but a million
+// tasks have few distinct values. Sharing them halves memory use and more than halves the objects that the garbage
+// collector visits.
 import { equal, type Resources } from "../../allocator/resources.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import { ownText } from "../../kernel/own-text.ts";
 import type { ClusterState, Framework, Task, TaskStateName, TaskStatus } from "../model.ts";
 import { shareUuid } from "../own-bytes.ts";
 
-/** Equal resources are looked for among so many that came last. */
+/** Size of the cache of recently seen resource lists. */
 const RESOURCES_COMPARED_MAX = 16;
 
 type Changeable<Value> = { -readonly [Name in keyof Value]: Value[Name] };
 
 export class CommonParts {
   readonly #texts = new Map<string, string>();
-  /** Those that were met last come first. */
+  /** Most recently used first. */
   readonly #resources: Resources[] = [];
 
-  /** Changes a task that has been read and nobody has seen; what it says stays the same. */
+  /** Replaces the fields of a freshly decoded task with shared, equal values, in place. */
   addTo(task: Task, { agents }: ClusterState, framework: Framework): void {
     const own: Changeable<Task> = task;
     own.id = ownText(task.id);

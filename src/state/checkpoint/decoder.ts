@@ -11,11 +11,11 @@ import { FRAMES_MARK, FrameSplitter, PREAMBLE_BYTES } from "./frames.ts";
 import { addUnit } from "./restore.ts";
 
 export interface SnapshotDecoder {
-  /** Takes the next bytes, in pieces of any length. */
+  /** Appends input. Pieces may have any length. */
   push(piece: Uint8Array): void;
-  /** Works on one chunk. @returns whether there was a whole one */
+  /** Decodes one chunk. Returns false if no complete chunk is buffered. */
   step(): Result<boolean, DecodeError>;
-  /** All bytes have been pushed and stepped through. */
+  /** Returns the state. Call after all input has been pushed and `step` has returned false. */
   end(): Result<ClusterState, DecodeError>;
 }
 
@@ -39,9 +39,9 @@ export function createSnapshotDecoder(): SnapshotDecoder {
 
   function nextFrame(): Result<boolean, DecodeError> {
     const frame = splitter.frame();
-    if (frame === undefined) return err(malformed("a chunk of the snapshot is longer than any"));
+    if (frame === undefined) return err(malformed("a snapshot chunk exceeds the maximum length"));
     if (frame === null) return ok(false);
-    if (ended) return err(malformed("the snapshot goes on after its end"));
+    if (ended) return err(malformed("the snapshot has data after its end marker"));
     if (frame.length === 0) ended = true;
     else {
       const bad = addChunk(frame);
@@ -50,11 +50,11 @@ export function createSnapshotDecoder(): SnapshotDecoder {
     return ok(true);
   }
 
-  /** @returns what is wrong with it, or null */
+  /** Returns an error message, or null on success. */
   function addChunk(frame: Uint8Array): string | null {
     try {
       const units = unpackValue(frame);
-      if (!Array.isArray(units)) return "a chunk of the snapshot is no list";
+      if (!Array.isArray(units)) return "a snapshot chunk is not a list";
       for (let i = 0; i < units.length; i += 2) addUnit(draft, units[i], units[i + 1]);
       return null;
     } catch (cause) {
@@ -67,7 +67,7 @@ export function createSnapshotDecoder(): SnapshotDecoder {
     step: () => (version === null ? begin() : nextFrame()),
     end() {
       if (version === null || !ended || !draft.headSeen || splitter.length() > 0) {
-        return err(malformed("the snapshot is cut short"));
+        return err(malformed("the snapshot is truncated"));
       }
       return ok(withFormat(draft.state, version));
     },

@@ -1,4 +1,4 @@
-// A state that is being put together from units, and what the next units hang on.
+// A partially restored state, with the parent objects that the next units belong to.
 import type { Client, ExpiryBucket } from "../../allocator/model.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { createClusterState } from "../initial-state.ts";
@@ -9,21 +9,21 @@ import { CommonParts } from "./common-parts.ts";
 export interface Draft {
   readonly state: ClusterState;
   headSeen: boolean;
-  /** Those on the operator's list that have come so far. */
+  /** Whitelisted hosts read so far. */
   readonly hosts: Set<string>;
   framework: Framework | undefined;
   agent: Agent | undefined;
-  /** The framework whose tasks or executors on the agent come next. */
+  /** The framework that owns the next task ids or executor ids of the current agent. */
   onAgent: FrameworkId | undefined;
   client: Client | undefined;
   store: Store | undefined;
   change: (RecentChange & { readonly put: StoredEntry[] }) | undefined;
   bucket: ExpiryBucket | undefined;
-  /** Makes one of what many tasks have. */
+  /** Shares equal values between tasks. */
   readonly common: Pick<CommonParts, "addTo">;
 }
 
-/** Takes a unit's value. What does not fit makes it throw a TypeError. */
+/** Adds a unit's value to the draft. Throws a TypeError if the value is invalid. */
 export type Reader = (draft: Draft, value: never) => void;
 export type Entries<Key, Value> = readonly (readonly [Key, Value])[];
 
@@ -43,9 +43,9 @@ export function createDraft(common: Draft["common"] = new CommonParts()): Draft 
   };
 }
 
-/** What a unit hangs on. @throws TypeError if it has not come */
+/** Returns a unit's parent. @throws TypeError if the parent has not been read yet */
 export function owner<Part>(part: Part | undefined): Part {
-  if (part === undefined) throw new TypeError("a snapshot's units are not in their order");
+  if (part === undefined) throw new TypeError("the snapshot's units are out of order");
   return part;
 }
 

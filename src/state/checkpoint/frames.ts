@@ -1,5 +1,5 @@
-// How the chunks of a snapshot follow each other: a mark that no older format begins with, the format in force, then
-// frames of a length in four bytes (little-endian) and as many bytes; a length of 0 ends them.
+// Snapshot framing: a marker byte, the format version, then frames. Each frame is a four-byte little-endian length
+// followed by that many bytes. A length of 0 ends the snapshot.
 
 import { packValueAfter } from "../codec/packing.ts";
 import { joined } from "./joined.ts";
@@ -8,12 +8,12 @@ import { joined } from "./joined.ts";
 export const FRAMES_MARK = 0xc1;
 const LENGTH_BYTES = 4;
 export const PREAMBLE_BYTES = 1 + LENGTH_BYTES;
-/** More than any chunk that is written: a length beyond it is damage. */
+/** Larger than any chunk that is written, so a greater length means corruption. */
 const FRAME_BYTES_MAX = 2 ** 30;
 
 export const END_OF_FRAMES: Uint8Array = new Uint8Array(LENGTH_BYTES);
 
-/** A value as one frame, written where it was packed. */
+/** Packs a value as one frame without copying it. */
 export function frameOf(value: unknown): Uint8Array {
   const frame = packValueAfter(LENGTH_BYTES, value);
   new DataView(frame.buffer, frame.byteOffset).setUint32(0, frame.length - LENGTH_BYTES, true);
@@ -27,7 +27,7 @@ export function preambleOf(version: number): Uint8Array {
   return bytes;
 }
 
-/** Cuts frames out of bytes that come in pieces of any length. */
+/** Splits a byte stream into frames. */
 export class FrameSplitter {
   #pieces: Uint8Array[] = [];
   #length = 0;
@@ -38,12 +38,12 @@ export class FrameSplitter {
     this.#length += piece.length;
   }
 
-  /** Bytes that are here and not taken. */
+  /** Returns the number of buffered bytes. */
   length(): number {
     return this.#length;
   }
 
-  /** The first bytes, which stay; null if there are not as many. */
+  /** Returns the first bytes without consuming them, or null if too few are buffered. */
   peek(length: number): Uint8Array | null {
     if (this.#length < length) return null;
     const first = this.#joined(length);
@@ -60,7 +60,7 @@ export class FrameSplitter {
     return bytes;
   }
 
-  /** The next frame's body, empty for the one that ends them; null if it is not all here; undefined if it is damaged. */
+  /** Returns the next frame's body: empty for the end marker, null if incomplete, undefined if corrupt. */
   frame(): Uint8Array | null | undefined {
     const head = this.peek(LENGTH_BYTES);
     if (head === null) return null;
@@ -69,7 +69,7 @@ export class FrameSplitter {
     return this.take(LENGTH_BYTES + length)?.subarray(LENGTH_BYTES) ?? null;
   }
 
-  /** The first piece, made at least that long. */
+  /** Returns the first piece, after merging all pieces if it is shorter than `length`. */
   #joined(length: number): Uint8Array {
     let first = this.#pieces[0];
     if (first !== undefined && first.length >= length) return first;

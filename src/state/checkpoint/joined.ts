@@ -1,6 +1,6 @@
-// Pieces of bytes as one.
+// Concatenates byte arrays.
 
-/** A piece that is the only one is not copied. */
+/** A single piece is returned without copying. */
 export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   const [only] = pieces;
   if (only !== undefined && pieces.length === 1) return only;

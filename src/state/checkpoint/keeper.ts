@@ -1,5 +1,5 @@
-// Keeps images of parts of the state that are about to change, by name. What is asked for twice is copied once; what
-// the walk has read already is not copied.
+// Saves before-images of the parts of the state that an event is about to change. Each part is copied at most once, and
+// not at all if the walk has already read it.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Offer, Task } from "../model.ts";
 import { AllocatorKeeper } from "./allocator-keeper.ts";
@@ -29,7 +29,7 @@ export class Keeper {
     this.allocator = new AllocatorKeeper(state.allocator, images);
   }
 
-  /** That frameworks come or go. */
+  /** Call before a framework is added or removed. */
   frameworks(): void {
     this.#images.keepList(SECTIONS.frameworks, this.state.frameworks, valuesOf);
     this.#images.keepList(SECTIONS.completed, this.state.completedFrameworks, valuesOf);
@@ -56,7 +56,7 @@ export class Keeper {
     this.#images.keepList(SECTIONS.lists, this.state.revokedCertificates, valuesOf);
   }
 
-  /** That something in the store changes, or the store comes or goes. */
+  /** Call before the store is created, changed or removed. */
   store(id: string): void {
     const { stores } = this.state;
     this.#images.keepList(SECTIONS.stores, stores.all, valuesOf);
@@ -71,13 +71,13 @@ export class Keeper {
     this.#images.keepList(SECTIONS.lists, this.state.weights, entriesOf);
   }
 
-  /** That agents come or go. */
+  /** Call before an agent is added or removed. */
   agents(): void {
     this.#images.keepList(SECTIONS.agents, this.state.agents, valuesOf);
     this.#images.keepList(SECTIONS.lists, this.state.goneAgents, entriesOf);
   }
 
-  /** The framework without its Maps. */
+  /** Preserves the framework's fields but not the contents of its Maps. */
   framework(framework: Framework): void {
     this.#images.keepObject(SECTIONS.frameworks, framework, copyFramework);
   }
@@ -91,7 +91,7 @@ export class Keeper {
     this.#images.keepObject(SECTIONS.tasks, task, copyTask);
   }
 
-  /** That tasks are launched. */
+  /** Call before tasks are added to the framework. */
   tasksOf(framework: Framework): void {
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
     this.#images.keepList(SECTIONS.tasks, framework.tasks, valuesOf);
@@ -102,7 +102,7 @@ export class Keeper {
     this.#images.keepList(SECTIONS.tasks, framework.unreachableTasks, valuesOf);
   }
 
-  /** That the task comes to an end and holds nothing any more. */
+  /** Call before the task completes and releases its resources. */
   completed(framework: Framework, task: Task): void {
     this.released(task);
     this.tasksOf(framework);
@@ -114,7 +114,7 @@ export class Keeper {
     this.task(framework, task);
   }
 
-  /** That the task no longer holds its resources, or holds them again. */
+  /** Call before the task releases or reacquires its resources. */
   released(task: Task): void {
     this.allocator.holding(task.frameworkId, task.role, task.agentId);
   }
@@ -123,21 +123,21 @@ export class Keeper {
     this.#images.keepList(SECTIONS.agents, agent.tasks, keyPairsOf);
   }
 
-  /** That the framework's executors on the agent come or go. */
+  /** Call before an executor of the framework is added to or removed from the agent. */
   executors(framework: Framework, agent: Agent | undefined): void {
     if (agent !== undefined) this.#images.keepList(SECTIONS.agents, agent.executors, keyPairsOf);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
     this.#images.keepList(SECTIONS.tasks, framework.executors, executorsOf);
   }
 
-  /** That the executor holds its resources no more, or again. */
+  /** Call before the executor releases or reacquires its resources. */
   executor(framework: Framework, executor: Executor): void {
     this.allocator.holding(framework.id, executor.role, executor.agentId);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
     this.#images.keepObject(SECTIONS.tasks, executor, copyExecutor);
   }
 
-  /** That the offer is made, or is no more. */
+  /** Call before the offer is added or removed. */
   offer({ frameworkId, agentId, role }: Offer): void {
     this.#images.keepList(SECTIONS.lists, this.state.offers, valuesOf);
     const framework = this.state.frameworks.get(frameworkId);

@@ -1,6 +1,7 @@
-// The state as of one moment, for answers that are made over several turns while the state goes on. What is small, or never
-// changed in place, is copied when the moment begins; agents and tasks are copied before an event changes them, until they
-// have been read. Agents come first, then tasks, each once.
+// A consistent read view of the state, for responses that are built over several event-loop ticks while events are
+// applied. Small or immutable parts are captured up front. Agents and tasks are copied on write until they have been
+// read.
+// Read agents first, then tasks, and each only once.
 import type { AgentEntry, Client, ClientNumber, Quota } from "../../allocator/model.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
 import type { Event } from "../events.ts";
@@ -22,38 +23,38 @@ import { Keeper } from "./keeper.ts";
 import { copyAgent, copyFramework, entriesOf, executorsOf, itemsOf, keysOf, valuesOf } from "./parts.ts";
 import { keepTouched } from "./touched.ts";
 
-/** An agent, and what the allocator counted on it. */
+/** An agent and its allocator entry, as of the view. */
 export interface AgentAtMoment {
-  /** Stands for it whatever it has become since. */
+  /** The live agent object. Use it only as a cache key. */
   readonly key: object;
   readonly agent: Agent;
-  /** Of that moment until the next one is asked for. */
+  /** Valid only until the next agent is requested. */
   readonly entry: AgentEntry | undefined;
 }
 
 export class Moment {
-  /** Stands for the list of agents at every moment. */
+  /** The live Map of agents. Use it only as a cache key. */
   readonly agentsKey: object;
-  /** Never changed in place. */
+  /** Offers are immutable. */
   readonly offers: readonly Offer[];
-  /** Their Maps are read by `tasksOf` and its like only. */
+  /** Read their Maps only through `tasksOf` and the related methods. */
   readonly frameworks: readonly Framework[];
   readonly completedFrameworks: readonly Framework[];
-  /** Whose clients they were. */
+  /** The framework and role of each allocator client. */
   readonly clients: ReadonlyMap<ClientNumber, Pick<Client, "frameworkId" | "role">>;
   readonly leader: Leader | null;
   readonly policy: Policy;
   readonly weights: ReadonlyMap<RoleName, number>;
   readonly quotas: ReadonlyMap<RoleName, Quota | null>;
-  /** The machines that are planned for. */
+  /** Machines in the maintenance schedule. */
   readonly maintenance: Pick<Maintenance, "machines">;
-  /** The inverse offers that are out. */
+  /** Outstanding inverse offers. */
   readonly inverseOffers: readonly (readonly [AgentId, FrameworkId, InverseOffer])[];
   readonly #state: ClusterState;
   readonly #images = new BeforeImages();
   readonly #keeper: Keeper;
 
-  /** `before` must be told of every event from now on, until all is read that is wanted. */
+  /** The caller must call `before` for every event until it has finished reading. */
   constructor(state: ClusterState) {
     const { allocator } = state;
     this.#state = state;
@@ -80,7 +81,7 @@ export class Moment {
     keepTouched(this.#keeper, event);
   }
 
-  /** In the order of their registration. */
+  /** Yields agents in registration order. */
   *agents(): Generator<AgentAtMoment, void> {
     const { agents, allocator } = this.#state;
     const entries = new Map<AgentId, AgentEntry>(this.#images.list(allocator.agents, entriesOf));
@@ -95,12 +96,12 @@ export class Moment {
     this.skipAgents();
   }
 
-  /** Nobody wants to know of agents, or of more of them. */
+  /** Stops tracking agents. Call it when no more agents will be read. */
   skipAgents(): void {
     this.#images.enter(SECTIONS.tasks);
   }
 
-  /** Each stands for itself whatever it has become since: `taskThen` says what it was. */
+  /** Returns the live task objects. Pass each to `readTask` to get its value as of the view. */
   tasksOf({ tasks }: Framework): readonly Task[] {
     return this.#images.list(tasks, valuesOf);
   }
@@ -117,13 +118,13 @@ export class Moment {
     return this.#images.list(executors, executorsOf);
   }
 
-  /** All tasks of the framework have been read. */
+  /** Marks all tasks of the framework as read. */
   leave({ id }: Framework): void {
     const now = this.#state.frameworks.get(id);
     if (now !== undefined) this.#images.leave(now);
   }
 
-  /** To be asked once for each. */
+  /** Returns the task as of the view. Call it at most once per task. */
   taskThen(task: Task): Task {
     return this.#images.object(task);
   }

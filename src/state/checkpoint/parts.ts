@@ -1,5 +1,5 @@
-// How each part of the state is copied before it changes, and what of its Maps a walk reads. Copies share all that is
-// never changed in place.
+// Shallow-copy functions for each part of the state, and functions that list a Map's contents for a walk. Copies share
+// all immutable data.
 import type {
   AgentEntry,
   Client,
@@ -30,14 +30,14 @@ export function itemsOf<Item>(items: readonly Item[]): readonly Item[] {
   return items.slice();
 }
 
-/** The keys of both levels. */
+/** Returns the keys of a two-level Map. */
 export function keyPairsOf<A, B>(
   map: ReadonlyMap<A, ReadonlyMap<B, unknown>>,
 ): readonly (readonly [A, readonly B[]])[] {
   return [...map].map(([a, inner]) => [a, [...inner.keys()]]);
 }
 
-/** Each knows its agent, so that the two levels of the Map follow from their order. */
+/** Flattens the two-level Map. Each executor has its agent id, so the Map can be rebuilt in the same order. */
 export function executorsOf(map: Framework["executors"]): readonly Executor[] {
   const all: Executor[] = [];
   for (const executors of map.values()) pushAll(all, executors.values());
@@ -52,17 +52,17 @@ export function copyExecutor(executor: Executor): Executor {
   return { ...executor };
 }
 
-/** Its Maps and its completed tasks are parts of their own. */
+/** The framework's Maps and completed tasks are tracked separately. */
 export function copyFramework(framework: Framework): Framework {
   return { ...framework, suppressedRoles: framework.suppressedRoles.slice() };
 }
 
-/** Its entries are a part of their own. */
+/** The store's entries are tracked separately. */
 export function copyStore(store: Store): Store {
   return { ...store };
 }
 
-/** Its Maps are parts of their own. */
+/** The agent's Maps are tracked separately. */
 export function copyAgent(agent: Agent): Agent {
   return { ...agent };
 }
@@ -78,7 +78,7 @@ export function copyAgentEntry(entry: AgentEntry): AgentEntry {
   return { ...entry, allocations: new Map(entry.allocations), filters };
 }
 
-/** `filtered` is a part of its own. */
+/** `filtered` is tracked separately. */
 export function copyClient(client: Client): Client {
   return { ...client, allocated: new Map(client.allocated) };
 }
@@ -99,7 +99,7 @@ export function copyRole(role: RoleEntry): RoleEntry {
   };
 }
 
-/** `buckets` is a part of its own, and so is each bucket. */
+/** `buckets` and each bucket are tracked separately. */
 export function copyExpiries(expiries: Expiries): Expiries {
   return { ...expiries, heap: expiries.heap.slice() };
 }

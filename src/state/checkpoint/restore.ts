@@ -1,5 +1,5 @@
-// A state from the units of a snapshot: the counterpart of units.ts. What the units hold is vouched for by the checksum
-// of the file they came in; units that do not fit together are an error all the same, not a state.
+// Restores a state from snapshot units: the inverse of units.ts. The file's checksum protects the units' contents, so
+// they are not validated here, but units that are out of order cause an error.
 import { noAccessCounts } from "../../allocator/access.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { ownText } from "../../kernel/own-text.ts";
@@ -22,10 +22,11 @@ import { type Draft, type Entries, fill, mark, owner, type Reader } from "./draf
 import { storeReaders } from "./store-units.ts";
 import { TAGS } from "./unit.ts";
 
-/** Adds a unit. @throws TypeError if it does not fit */
+/** @throws TypeError if the unit is unknown or out of order */
 export function addUnit(draft: Draft, tag: unknown, value: unknown): void {
   const reader = typeof tag === "number" ? readers.get(tag) : undefined;
-  if (reader === undefined) throw new TypeError(`a snapshot holds a unit of an unknown kind: ${String(tag)}`);
+  if (reader === undefined)
+    throw new TypeError(`the snapshot contains a unit with the unknown tag ${String(tag)}`);
   reader(draft, value as never);
 }
 
@@ -95,7 +96,7 @@ function addById<Item extends { readonly id: string }>(to: Map<string, Item>, it
   for (const item of items) to.set(item.id, item);
 }
 
-/** The fields in the order in which a framework that was never packed has them. */
+/** Keeps the field order of a framework that was never serialized. */
 function addFramework(draft: Draft, frameworks: Map<FrameworkId, Framework>, head: Framework): void {
   const framework: Framework = {
     ...head,

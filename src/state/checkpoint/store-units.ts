@@ -1,4 +1,4 @@
-// Stores of frameworks as units of a snapshot, and back.
+// Serializes frameworks' key-value stores as snapshot units and restores them.
 import {
   charactersOf,
   charactersOfChange,
@@ -16,7 +16,7 @@ import { TAGS, type Unit, unit } from "./unit.ts";
 
 type Head = Pick<Store, "owner" | "name" | "frameworkId">;
 
-/** @param forgotten as it was when the walk began */
+/** @param forgotten the value of `stores.forgotten` when the walk started */
 export function* storeUnits(forgotten: number, stores: Stores, images: BeforeImages): Generator<Unit, void> {
   if (forgotten > 0) yield unit(TAGS.storesForgotten, forgotten);
   for (const store of images.list(stores.all, valuesOf)) {
@@ -62,7 +62,7 @@ function addChange(draft: Draft, [id, head]: readonly [string, Omit<RecentChange
   draft.change = change;
 }
 
-/** One that is as the change left it is one with that of the store. */
+/** Shares the store's entry object if the key has not changed since. */
 function addChangedEntry(draft: Draft, entry: StoredEntry): void {
   const { stores } = draft.state;
   const { storeId, put } = owner(draft.change);

@@ -1,10 +1,9 @@
-// One unit of a snapshot: a tag that says what it is, and plain data. The numbers are part of the format: they are never
-// given to anything else.
+// A snapshot unit is a tag plus plain data. Tag numbers are part of the format and must never be reused.
 
 export interface Unit {
   readonly tag: number;
   readonly value: unknown;
-  /** How much it counts towards the units of a chunk. */
+  /** The unit's cost against a chunk's limit. */
   readonly weight: number;
 }
 
@@ -18,7 +17,7 @@ export const TAGS = {
   offers: 4,
   /** A list of [role, thousandths]. */
   weights: 5,
-  /** The settings that are not as by default; of the whitelist only that there is one. */
+  /** Non-default settings. A whitelist appears as an empty list; its hosts follow in `whitelist` units. */
   policy: 6,
   /** A list of hosts. */
   whitelist: 7,
@@ -26,10 +25,10 @@ export const TAGS = {
   operations: 8,
   /** A list of tokens. */
   tokens: 9,
-  /** The allocator's framework in its roles: [id, active, gpu, [role, client number]s]. */
+  /** A framework in the allocator: [id, active, gpu, list of [role, client number]]. */
   allocatorFramework: 10,
   role: 11,
-  /** The client's number and the client without `filtered`, whose keys follow. */
+  /** The client's number and the client without `filtered`, whose keys follow in `filteredAgents` units. */
   client: 12,
   filteredAgents: 13,
   totals: 14,
@@ -39,30 +38,30 @@ export const TAGS = {
   bucketClients: 18,
   heap: 19,
   allocatorAgent: 20,
-  /** A list of the roles that have a quota, in the order in which they got it. */
+  /** A list of the roles that have a quota, in the order in which the quotas were set. */
   quotas: 21,
-  /** Up to which revision changes of stores may be forgotten. */
+  /** The revision up to which store changes may have been evicted. */
   storesForgotten: 22,
   /** A store without its entries, which follow one by one. */
   store: 23,
   storeEntry: 24,
-  /** [id, change without what it put, which follows entry by entry], the oldest first. */
+  /** [id, change without `put`], oldest first. The `put` entries follow as `changedEntry` units. */
   storeChange: 25,
   changedEntry: 26,
   /** Lists of certificates. */
   certificates: 27,
   revokedCertificates: 28,
-  /** Heads without their Maps; what hangs on them follows. */
+  /** Frameworks and agents are written without their Maps, whose contents follow. */
   framework: 30,
   offersOfFramework: 31,
   agent: 32,
-  /** The framework whose task ids on the agent follow. */
+  /** The id of the framework that owns the following `taskIds`. */
   tasksOnAgent: 33,
   taskIds: 34,
   executorsOnAgent: 35,
   executorIds: 36,
   offersOfAgent: 37,
-  /** The framework whose executors and tasks follow. */
+  /** The id of the framework that owns the following executors and tasks. */
   tasksOf: 40,
   executor: 41,
   task: 42,
@@ -71,19 +70,19 @@ export const TAGS = {
   completedFramework: 45,
 } as const;
 
-/** Items in one unit of a list. */
+/** Maximum number of list items per unit. */
 const LIST_ITEMS_MAX = 256;
-/** Items that count as one. */
+/** List items per unit of weight. */
 const ITEMS_PER_WEIGHT = 8;
-/** Bytes that count as one. */
+/** Bytes per unit of weight. */
 const BYTES_PER_WEIGHT = 1_024;
 
-/** @param bytes how many it has about, if they may be many */
+/** @param bytes approximate size, for values that may be large */
 export function unit(tag: number, value: unknown, bytes = 0): Unit {
   return { tag, value, weight: 1 + Math.floor(bytes / BYTES_PER_WEIGHT) };
 }
 
-/** The list in pieces; no unit at all if it is empty. */
+/** Splits a list into units. An empty list yields none. */
 export function* unitsOfList(tag: number, items: readonly unknown[]): Generator<Unit, void> {
   for (let at = 0; at < items.length; at += LIST_ITEMS_MAX) {
     const value = items.length <= LIST_ITEMS_MAX ? items : items.slice(at, at + LIST_ITEMS_MAX);

@@ -1,6 +1,6 @@
-// The state as a sequence of small units in canonical order: what a snapshot is packed from, and read back by
-// restore.ts. A unit may rest on the one before it: what hangs on a framework or an agent follows it. Small tables that
-// change often come first, tasks last (before-images.ts says why).
+// Serializes the state as a sequence of small units in canonical order; restore.ts reads them back. Units that belong
+// to a framework or an agent follow that parent's unit. Small, frequently changing tables come first and tasks last
+// (see before-images.ts).
 import { WALL_TIME_SINCE } from "../migrations/index.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
 import { ownStatuses, withOwnStatuses } from "../own-bytes.ts";
@@ -11,7 +11,7 @@ import { entriesOf, executorsOf, itemsOf, keyPairsOf, keysOf, valuesOf } from ".
 import { storeUnits } from "./store-units.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 
-/** Reads the state through the images while the state may change between two units. */
+/** Reads through the before-images, so the state may change between units. */
 export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<Unit, void> {
   const { policy } = state;
   const { forgotten } = state.stores;
@@ -51,7 +51,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   }
 }
 
-/** What is no Map. The allocator's own head is in it. */
+/** Returns the fields that are not in units of their own, including the allocator's. */
 function headOf(state: ClusterState): unknown {
   const { clusterId, time, wall, format, eventCount, leader, minted, digests, allocator } = state;
   const { nextClient, lastGiven } = allocator;
@@ -65,7 +65,7 @@ function headOf(state: ClusterState): unknown {
   };
 }
 
-/** Left out where there is nothing. */
+/** Empty fields are omitted. */
 function operatorsHead({ draining, maintenance, orders }: ClusterState): Partial<ClusterState> {
   return {
     ...(draining.size === 0 ? {} : { draining }),
@@ -74,7 +74,7 @@ function operatorsHead({ draining, maintenance, orders }: ClusterState): Partial
   };
 }
 
-/** Settings by default are left out, so that one that is added changes no snapshot in which nobody set it. */
+/** Default settings are omitted, so adding a setting does not change snapshots in which it is unset. */
 function* policyUnits(policy: Policy): Generator<Unit, void> {
   const { whitelist = null, ...rest } = policyChanges(DEFAULT_POLICY, policy);
   const value = whitelist === null ? rest : { ...rest, whitelist: [] };
@@ -121,7 +121,7 @@ function taskUnit(tag: number, task: Task, images: BeforeImages): Unit {
   return unit(tag, own, encodedLength(own));
 }
 
-/** Of what is encoded in it; messages are not counted. */
+/** Returns the total length of the task's encoded fields. Plain objects are not counted. */
 function encodedLength({ wire, statuses, unacknowledged }: Task): number {
   let length = lengthOf(wire);
   for (const status of statuses) length += lengthOf(status.wire);

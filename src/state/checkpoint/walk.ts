@@ -1,6 +1,6 @@
-// A walk over the state as of one moment, in slices: each packs one chunk of the snapshot, and between two slices the
-// state goes on. Where a chunk ends depends on the content alone, so all replicas make the same bytes of the same state,
-// whatever happens to it meanwhile. `before` must be called ahead of every event until the walk is over.
+// An incremental snapshot of the state at one log position. Each step packs one chunk, and events may be applied
+// between steps. Chunk boundaries depend only on the content, so all replicas produce the same bytes for the same
+// state. Call `before` ahead of every event until the walk is done.
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { assert } from "../../kernel/assert.ts";
@@ -17,20 +17,20 @@ import type { Unit } from "./unit.ts";
 import { unitsOf } from "./units.ts";
 
 export interface Walk {
-  /** Called before the event is applied to the state. Costs about as much as the event itself at most. */
+  /** Call before applying the event to the state. Costs at most about as much as applying it. */
   before(event: Event): void;
-  /** The next chunk of the snapshot, a few milliseconds of work; null when there is no more. */
+  /** Returns the next chunk, or null after the last one. Takes a few milliseconds. */
   next(): Uint8Array | null;
-  /** The last chunk has been made: events need no longer be told. */
+  /** True once the last chunk has been packed. `before` is no longer needed then. */
   over(): boolean;
-  /** Lower-case hexadecimal SHA-256 of all chunks; only when the walk is over. */
+  /** Lowercase hexadecimal SHA-256 of all chunks. Available once the walk is done. */
   digest(): string;
 }
 
 /**
- * Begins with the first chunk at once, for the state's head is not kept.
- * @param unitsMax weight of the units in one chunk at most; the same on every replica
- * @param newHash a quicker one than that in plain JavaScript
+ * Packs the first chunk immediately, because the state's head has no before-image.
+ * @param unitsMax maximum total weight of a chunk; must be the same on every replica
+ * @param newHash a SHA-256 implementation that is faster than the pure JavaScript default
  */
 export function beginWalk(
   state: ClusterState,
@@ -67,13 +67,13 @@ export function beginWalk(
     },
     over: () => digest !== null,
     digest() {
-      assert(digest !== null, "a walk has a digest when it is over");
+      assert(digest !== null, "the digest was requested before the walk was done");
       return digest;
     },
   };
 }
 
-/** Takes units until there are enough. @returns whether they are all taken */
+/** Collects units up to the allowed weight. Returns true if no units remain. */
 function gather(units: Generator<Unit, void>, allowed: number, gathered: unknown[]): boolean {
   for (let weight = 0; weight < allowed; ) {
     const next = units.next();
@@ -84,7 +84,7 @@ function gather(units: Generator<Unit, void>, allowed: number, gathered: unknown
   return false;
 }
 
-/** Fewer units where they are large, so that a slice stays short; at most twice as many as in the chunk before. */
+/** Adapts the chunk weight: shrinks it after a large chunk to keep steps short, and otherwise at most doubles it. */
 function allowedAfter(allowed: number, bytes: number, unitsMax: number): number {
   if (bytes <= CHUNK_BYTES_TARGET) return Math.min(unitsMax, allowed * 2);
   return Math.max(1, Math.floor((allowed * CHUNK_BYTES_TARGET) / bytes));

@@ -1,27 +1,27 @@
-// How tasks launched together stand in the log: framework, agent and role once for all of them, equal resources once, and
-// of each task its id and its encoded TaskInfo. In memory they are events like any other.
+// Compact log encoding for consecutive launches. A batch stores the framework, agent and role once, equal resources
+// once, and the id and encoded TaskInfo of each task. Decoding expands it into ordinary TaskLaunched events.
 import { equal, type Resources } from "../../allocator/resources.ts";
 import type { EncodedMessage } from "../../kernel/encoded.ts";
 import type { AgentId, FrameworkId, RoleName, TaskId } from "../../kernel/ids.ts";
 import type { Event, TaskLaunched } from "../events.ts";
 
-/** Stands for as many TaskLaunched. */
+/** A batch of TaskLaunched events. */
 interface Launches {
   readonly kind: "Launches";
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
   readonly role: RoleName;
-  /** Different ones only. */
+  /** Deduplicated. */
   readonly resources: readonly Resources[];
-  /** Of each task in turn: its id, its encoded TaskInfo, and which resources it has. */
+  /** Three values per task: its id, its encoded TaskInfo and an index into `resources`. */
   readonly tasks: readonly (string | number)[];
 }
 
 const PARTS_OF_TASK = 3;
-/** Equal resources are looked for among so many, newest first. */
+/** Deduplication compares only this many of the most recent resource lists. */
 const RESOURCES_COMPARED_MAX = 4;
 
-/** The same events in the same order, with runs of launches as one item each. */
+/** Replaces each run of compatible launches with one batch, keeping the order. */
 export function launchesTogether(events: readonly Event[]): readonly (Event | Launches)[] {
   if (!events.some(isCompact)) return events;
   const items: (Event | Launches)[] = [];
@@ -39,7 +39,7 @@ export function isLaunches(item: unknown): item is { readonly kind: "Launches" }
   return typeof item === "object" && item !== null && "kind" in item && item.kind === "Launches";
 }
 
-/** The events that the item stands for; null if it is damaged. */
+/** Expands a batch into events. Returns null if it is corrupt. */
 export function separateLaunches(item: object): readonly TaskLaunched[] | null {
   const { frameworkId, agentId, role, resources, tasks } = item as Launches;
   if (!Array.isArray(resources) || !Array.isArray(tasks) || tasks.length % PARTS_OF_TASK !== 0) return null;
@@ -92,7 +92,7 @@ function together(
   return { kind: "Launches", frameworkId, agentId, role, resources, tasks };
 }
 
-/** Where in the list the resources are; they are appended if they are not among the last ones. */
+/** Returns the index of the resources in the list, appending them unless a recent item is equal. */
 function place(list: Resources[], used: Resources): number {
   const oldest = Math.max(0, list.length - RESOURCES_COMPARED_MAX);
   for (let at = list.length - 1; at >= oldest; at--) {

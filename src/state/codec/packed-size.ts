@@ -1,11 +1,11 @@
-// How many bytes a value takes in the log at most, without packing it: a bound that is cheap to know before events are
-// carried out, so that an entry is closed in time. Texts count three bytes a character, as the longest do in UTF-8.
+// A cheap upper bound on a value's packed size, used to close a log entry before it grows too large. Strings count
+// three bytes per UTF-16 code unit, the worst case in UTF-8.
 
-/** The longest header that msgpack puts before a text, byte string, list, map or record, and the longest number. */
+/** The longest msgpack header (string, binary, array, map or record) and the longest number. */
 const HEAD_BYTES_MAX = 9;
 const CHARACTER_BYTES_MAX = 3;
 
-/** Of plain data: no functions, no cycles. */
+/** @param value plain data without functions or cycles */
 export function packedBytesAtMost(value: unknown): number {
   if (typeof value === "string") return HEAD_BYTES_MAX + CHARACTER_BYTES_MAX * value.length;
   if (typeof value === "bigint") return HEAD_BYTES_MAX + value.toString(16).length;

@@ -1,30 +1,31 @@
-// Statuses of agents in a log entry. They are most of what a busy cluster writes, and each is bytes that nobody on the way
-// reads, so they are not packed as events are: the few fields that are read stand as one flat list of rows for the whole
-// entry, ids of frameworks and agents once each, and the bytes follow behind what is packed, where a reader takes views of
-// them.
+// Compact log encoding for agents' status updates, which are most of what a busy cluster writes. The few fields that
+// the master reads form one flat list of rows per entry, with framework and agent ids stored once. The encoded statuses
+// follow the packed part, so the decoder can return views of them without copying.
 import { assert } from "../../kernel/assert.ts";
 import type { AgentId, FrameworkId, Millis, TaskId } from "../../kernel/ids.ts";
 import type { Event, TaskStatusUpdated } from "../events.ts";
 import type { TaskStateName, TaskStatus } from "../model.ts";
 
-/** The statuses of an entry, taken out of its events. */
+/** An entry's events with the status updates extracted into rows. */
 export interface StatusRows {
-  /** The events; a number stands for so many statuses in a row. */
+  /** The events. A number stands for that many consecutive status updates. */
   readonly items: readonly unknown[];
-  /** Ids of frameworks and agents. */
+  /** Framework and agent ids. */
   readonly names: readonly string[];
-  /** COLUMNS values for each status. */
+  /** COLUMNS values per status. */
   readonly cells: readonly unknown[];
-  /** Of each status its bytes and its data. */
+  /** Each status's encoded bytes, followed by its data if it has any. */
   readonly bodies: readonly Uint8Array[];
 }
 
-/** framework, task, agent, state, latest state, uuid, milliseconds after the entry's time, lengths of bytes and data. */
+/**
+ * framework, task, agent, state, latest state, uuid, milliseconds after the entry's time, status length, data length.
+ */
 const COLUMNS = 9;
-/** In the place of a length. */
+/** The data length of a status without data. */
 const NO_DATA = -1;
 
-/** A state's place in the list is its number in the log. */
+/** The log stores a state as its index in this list. */
 const STATES: readonly TaskStateName[] = [
   "TASK_STAGING",
   "TASK_STARTING",
@@ -47,7 +48,7 @@ interface EncodedUpdate extends TaskStatusUpdated {
   readonly status: TaskStatus & { readonly wire: Uint8Array };
 }
 
-/** Whether the event is the status of an agent, in bytes. */
+/** Returns true if the event is a status update that holds an agent's encoded bytes. */
 export function isEncodedUpdate(event: Event): event is EncodedUpdate {
   return event.kind === "TaskStatusUpdated" && event.status.wire instanceof Uint8Array;
 }
@@ -57,8 +58,8 @@ function isRow(item: object): item is EncodedUpdate {
 }
 
 /**
- * @param events as they would be packed. Null if none is such a status
- * @param time the entry's
+ * Returns null if no event is an encoded status update.
+ * @param time the entry's time
  */
 export function rowsOf(events: readonly object[], time: Millis): StatusRows | null {
   if (!events.some(isRow)) return null;
@@ -99,7 +100,7 @@ function addRow(
   bodies: Uint8Array[],
 ): void {
   const { state, uuid, at, wire, data } = status;
-  assert(Number.isSafeInteger(at - time), "a status that is logged has a time that can be read again", {
+  assert(Number.isSafeInteger(at - time), "a logged status must have a time offset that is a safe integer", {
     at,
   });
   cells.push(
@@ -118,9 +119,9 @@ function addRow(
 }
 
 /**
- * The events of rows that were read from a log; null if they are none. What was packed is `unknown`, for the bytes may be
- * damaged in a way that no checksum has found.
- * @param bytes those of all statuses, of which views are taken
+ * Rebuilds the events from rows, or returns null if the rows are invalid. The input is `unknown` because corruption may
+ * have escaped the checksum.
+ * @param bytes the concatenated statuses; the events hold views of them
  */
 export function eventsOfRows(
   [items, names, cells]: readonly unknown[],
@@ -152,7 +153,7 @@ class RowReader {
     this.#time = time;
   }
 
-  /** @returns whether there were so many rows, all well formed */
+  /** Appends `count` events. Returns false if rows are missing or malformed. */
   read(count: number, events: unknown[]): boolean {
     if (count * COLUMNS > this.#cells.length - this.#cell) return false;
     for (let i = 0; i < count; i++) {

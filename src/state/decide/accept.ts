@@ -1,5 +1,5 @@
-// ACCEPT and DECLINE: what becomes of offers. Operations run in their order, each on what those before have left; what
-// nobody used is declined.
+// Decides ACCEPT and DECLINE. Operations run in order, each on the resources left by the previous ones. Unused
+// resources are declined.
 import {
   add,
   allocatedOn,
@@ -81,7 +81,7 @@ function untouchedOf({ left, untouched }: Launching): Resources {
   return without(left, without(left, untouched));
 }
 
-/** Offers that are not, or no longer, the framework's are skipped. */
+/** Skips offers that the framework does not hold. */
 export function decideDecline(
   state: ClusterState,
   command: Extract<Command, { kind: "decline" }>,
@@ -98,7 +98,10 @@ export function decideDecline(
   return rest.length === 0 ? accepted(events) : acceptedInPart(events, { ...command, offerIds: rest });
 }
 
-/** Null = no filter: 0 means none; otherwise at least one allocation interval and at most a year. */
+/**
+ * Returns when the filter expires, or null for no filter (`refuseMs` of 0). The duration is clamped to between one
+ * allocation interval and one year.
+ */
 export function refuseUntil(state: ClusterState, now: Millis, refuseMs: number): Millis | null {
   if (!(refuseMs > 0)) return null;
   return after(
@@ -112,7 +115,7 @@ function ownOffers(framework: Framework, offerIds: readonly OfferId[]): readonly
   return [...own];
 }
 
-/** The offers, or what is wrong with them. */
+/** Returns the offers, or an error message. */
 function checkOffers(
   state: ClusterState,
   framework: Framework,
@@ -143,10 +146,10 @@ function offerFault(framework: Framework, offer: Offer, first: Offer): string | 
     return `Offer ${offer.id} is allocated to role ${offer.role}, offer ${first.id} to role ${first.role}`;
   }
   if (offer.agentId === first.agentId) return null;
-  return `Offer ${offer.id} is of agent ${offer.agentId}, offer ${first.id} of agent ${first.agentId}`;
+  return `Offer ${offer.id} is for agent ${offer.agentId}, but offer ${first.id} is for agent ${first.agentId}`;
 }
 
-/** Every listed offer is lost to the framework, and every operation fails. */
+/** Discards every listed offer and fails every operation. */
 function refuseAll(framework: Framework, command: Accept, fault: string, wall: WallMillis): readonly Event[] {
   const offerIds = ownOffers(framework, command.offerIds);
   const events: Event[] =
@@ -188,7 +191,7 @@ function carryOut(
   });
 }
 
-/** One without tasks is passed over, as a LAUNCH is. */
+/** Ignores an empty group, like an empty LAUNCH. */
 function carryOutGroup(launching: Launching, group: LaunchGroup): readonly Event[] {
   const { framework, wall } = launching;
   if (group.tasks.length === 0) return [];
@@ -198,7 +201,7 @@ function carryOutGroup(launching: Launching, group: LaunchGroup): readonly Event
   return group.tasks.map((task) => taskError(framework, task, outcome, wall, reason));
 }
 
-/** What follows it in the call sees what it has made. One that fails is passed over. */
+/** Later operations in the call see the converted resources. A failed operation is skipped. */
 function carryOutConversion(
   launching: Launching,
   asked: Conversion,
@@ -227,7 +230,7 @@ function carryOutConversion(
   return [{ kind: "AgentResourcesConverted", agentId, operation: operation.type, consumed, converted, by }];
 }
 
-/** By whom the operation is, and how it is told of the end; or why it cannot be told of one more. */
+/** Returns the operation's framework and feedback schedule, or an error message if a feedback limit is reached. */
 function initiator(
   launching: Launching,
   { operationId }: Conversion,
@@ -240,14 +243,15 @@ function initiator(
   const fault = feedbackFault(state, launching.unacknowledged, launching.told + 1);
   if (fault !== null) return fault;
   if (packedBytesAtMost([operationId, consumed, converted]) > OPERATION_BYTES_MAX) {
-    return `An operation with an id is described in at most ${OPERATION_BYTES_MAX} bytes (OPERATION_BYTES_MAX)`;
+    return `An operation with an id must not exceed ${OPERATION_BYTES_MAX} bytes (OPERATION_BYTES_MAX)`;
   }
-  // At least one event of this entry comes before it, and each later operation comes with one more.
+  // The number is unique: at least one event of this entry precedes this operation, and each later operation adds
+  // another.
   const number = state.eventCount + launching.told++;
   return { frameworkId, operationId, feedback: { number, role, ...firstRetry(now) } };
 }
 
-/** What makes all tasks of a LAUNCH invalid. */
+/** Returns an error that invalidates all tasks of the LAUNCH, or null. */
 function launchFault(operation: Extract<Operation, { kind: "launch" }>): string | null {
   if (operation.operationId !== null) return "A LAUNCH operation must not have an id";
   return operation.tasks.find((task) => task.poisonsOperation)?.invalid ?? null;

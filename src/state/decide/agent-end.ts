@@ -1,5 +1,5 @@
-// An agent leaves for good: by itself, marked as gone, or because its machine goes down. What its tasks are told, in
-// which order, and how much of it fits into one entry.
+// Permanent removal of an agent that unregisters, is marked gone, or whose machine goes down. Builds the task status
+// updates in the right order and limits them to what fits in one entry.
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { Context } from "../commands.ts";
 import type { AgentRemoved, Event, EventOf } from "../events.ts";
@@ -11,20 +11,22 @@ import { isTerminal, type MasterStatus, orLost, refOf, sentState, statusOfTask }
 
 export interface RemovalNotice {
   readonly cause: Exclude<AgentRemoved["cause"], "expired">;
-  /** To its frameworks. */
+  /** The status message sent to frameworks. */
   readonly message: string;
 }
 
 export interface AgentEnd {
-  /** To be applied in this order: update, rescind, failure (recorded). */
+  /** In the order recorded from Mesos: status updates, rescinds, failure. */
   readonly events: readonly Event[];
-  /** False if there was no room for all that it held: the agent is still there, and must be offered no more. */
+  /**
+   * False if the entry had no room for all of the agent's tasks. The agent then still exists and must not be offered.
+   */
   readonly isWhole: boolean;
 }
 
 /**
- * @param connectionId of the agent, if it is to be told
- * @param room events at most, but for two
+ * @param connectionId the connection to send the shutdown to, if any
+ * @param maxEvents the limit on task events; up to two more events may follow
  */
 export function endOf(
   state: ClusterState,
@@ -52,14 +54,14 @@ export function endOf(
   return { events: [...losses, ...rescissionEvents(state, agent, "agent-removed"), removed], isWhole: true };
 }
 
-/** Of an agent that unregisters, tasks that are unreachable have had their word. */
+/** When an agent unregisters, its unreachable tasks get no further status update. */
 function taskToEnd(framework: Framework, taskId: Task["id"], { cause }: RemovalNotice): Task | undefined {
   const task = framework.tasks.get(taskId);
   if (task !== undefined) return isTerminal(sentState(task)) ? undefined : task;
   return cause === "unregistered" ? undefined : framework.unreachableTasks.get(taskId);
 }
 
-/** One that unregisters leaves TASK_LOST also for frameworks that know partitions (as Mesos was recorded). */
+/** If the agent unregistered, even partition-aware frameworks get TASK_LOST, as recorded from Mesos. */
 function lossOf(
   framework: Framework,
   { cause, message }: RemovalNotice,
@@ -69,7 +71,7 @@ function lossOf(
   return { state, reason, message };
 }
 
-/** Tasks and executors. */
+/** Counts the agent's tasks and executors. */
 export function heldBy({ tasks, executors }: Agent): number {
   return countPairs(tasks) + countPairs(executors);
 }
@@ -80,7 +82,7 @@ export function historyForgotten({ id, tasks, executors }: Agent, room: number):
   return { kind: "AgentHistoryForgotten", agentId: id, tasks: some, executors: others };
 }
 
-/** Nothing more is launched on the agent. */
+/** Rescinds the agent's offers and marks it disconnected, so that nothing more is launched on it. */
 export function disconnectionEvents(
   state: ClusterState,
   agent: Agent,
@@ -96,7 +98,7 @@ export function disconnectionEvents(
   ];
 }
 
-/** All that is offered of the agent is rescinded, and what frameworks are asked about it. */
+/** Rescinds all offers and inverse offers for the agent. */
 export function rescissionEvents(
   state: ClusterState,
   agent: Agent,

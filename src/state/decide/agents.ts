@@ -1,4 +1,4 @@
-// Agents come, are silent for a while, and go.
+// Agent registration, disconnection, unregistration and timeouts.
 import { equal, format, hasRoomFor } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { totalWith } from "../agent-resources.ts";
@@ -20,11 +20,11 @@ import { reconcileAgent } from "./reconcile-agent.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
-/** An id that the cluster does not know is accepted, as Mesos does, unless the agent was told to go. */
+/** As in Mesos, an unknown agent id is accepted unless the agent was removed. */
 export function decideRegister(state: ClusterState, command: RegisterAgent, context: Context): Decision {
   const { agentId } = command;
   if (agentId !== null && state.goneAgents.has(agentId)) {
-    return rejected("agent-gone", `Agent ${agentId} has been removed and must not come back`);
+    return rejected("agent-gone", `Agent ${agentId} has been removed and cannot register again`);
   }
   if (isDown(state, command.spec)) return rejected("machine-down", "Machine is `DOWN`");
   const fault = domainFault(state, command, context);
@@ -33,8 +33,11 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
   const foreigner = known === undefined ? null : holderFault(known, command);
   if (foreigner !== null) return rejected("agent-not-admitted", foreigner);
   if (known !== undefined && command.moved === true && known.connection.kind !== "unreachable") {
-    const where = `Agent ${known.id} was on another machine (${known.spec.hostname}) and may still be there`;
-    return rejected("agent-not-admitted", `${where}: it is taken here once it is unreachable`);
+    const where = `Agent ${known.id} was registered on another machine (${known.spec.hostname}) and may still be running there`;
+    return rejected(
+      "agent-not-admitted",
+      `${where}: it can register from this machine once it is marked unreachable`,
+    );
   }
   if (known !== undefined) return reregister(state, command, known, context);
   const foreign = foreignWork(state, command);
@@ -50,7 +53,7 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
   return withRest([event, ...claimOf(state, id, undefined, command)], id, connectionId, rest);
 }
 
-/** A leader without a domain cannot tell whether an agent with one is remote. */
+/** A leader without a fault domain cannot tell whether an agent with one is in a remote region. */
 function domainFault(
   { leader }: ClusterState,
   { spec: { hostname, facts } }: RegisterAgent,
@@ -58,13 +61,13 @@ function domainFault(
 ): string | null {
   const region = facts?.region ?? null;
   if (region !== null && leader?.domain === undefined)
-    return `Agent at ${hostname} has a domain (region ${region}), but the leading master has none: give every master --domain`;
+    return `Agent at ${hostname} has a domain (region ${region}), but the leading master has none: start every master with --domain`;
   if (region === null && settings.requireAgentDomain === true)
-    return `Agent at ${hostname} has no domain, and the masters require one (--require-agent-domain): give it --domain`;
+    return `Agent at ${hostname} has no domain, but the masters require one (--require-agent-domain): start it with --domain`;
   return null;
 }
 
-/** With a slip in its list of masters an agent comes to a cluster that knows none of its tasks, and would have them killed. */
+/** Guards against a wrong master address: this cluster knows none of the agent's tasks and would kill them. */
 function foreignWork({ clusterId, frameworks }: ClusterState, command: RegisterAgent): string | null {
   const { agentId, tasks, executors } = command;
   const home = /^(.+)-S\d+$/.exec(agentId ?? "")?.[1];
@@ -72,21 +75,25 @@ function foreignWork({ clusterId, frameworks }: ClusterState, command: RegisterA
   const live = [...tasks.filter(({ state: name }) => !isTerminal(name)), ...executors];
   if (!live.some(({ frameworkId }) => !frameworks.has(frameworkId))) return null;
   return (
-    `Agent ${agentId} runs tasks of another cluster, ${home}, which would be killed here: this is ${clusterId}. If it is ` +
-    "to join this one, end them first; SIGUSR1 makes the agent do so"
+    `Agent ${agentId} runs tasks of another cluster, ${home}, which this cluster (${clusterId}) would kill. To move the agent ` +
+    "to this cluster, stop its tasks first by sending it SIGUSR1"
   );
 }
 
+/** Agents match on the first words of these messages, and of those in `validateResourceChange`. Keep them. */
 function admissionFault(state: ClusterState, id: AgentId, { spec }: RegisterAgent): string | null {
   if (id.length === 0 || id.length > ID_CHARACTERS_MAX)
-    return `An agent id has 1 to ${ID_CHARACTERS_MAX} characters`;
-  if (state.agents.size >= AGENTS_MAX) return `The cluster has ${AGENTS_MAX} agents (AGENTS_MAX)`;
-  return hasRoomFor(state.allocator, spec.resources) ? null : "The cluster cannot count so many resources";
+    return `An agent id must have 1 to ${ID_CHARACTERS_MAX} characters`;
+  if (state.agents.size >= AGENTS_MAX)
+    return `The cluster has ${AGENTS_MAX} agents, which is the limit (AGENTS_MAX)`;
+  return hasRoomFor(state.allocator, spec.resources)
+    ? null
+    : "The cluster cannot count that many resources: the total would exceed the supported maximum";
 }
 
 /**
- * With very many tasks it counts as disconnected until most of them are taken back or given up, in entries before the one
- * by which it is registered. If leadership is lost there, its deadline ends what is half done.
+ * An agent with very many tasks is reregistered over several entries. It counts as disconnected until the last one, so
+ * if leadership is lost midway, its reconnect deadline cleans up.
  */
 function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, context: Context): Decision {
   const { spec, connectionId } = command;
@@ -139,7 +146,7 @@ function hasSameAttributes(before: AgentSpec, after: AgentSpec): boolean {
   return names.every((name) => before.attributes[name] === after.attributes[name]);
 }
 
-/** An agent may come back with other resources if what runs on it and what is reserved on it still fits. */
+/** An agent may reregister with different resources if they still cover its tasks and reservations. */
 function changeFault(
   state: ClusterState,
   agent: Agent,
@@ -147,7 +154,7 @@ function changeFault(
 ): string | null {
   const total = totalWith(agent, resources);
   if (total === null) {
-    return `Agent ${agent.id} came back with ${format(resources)}, which is less than what of it is reserved`;
+    return `Agent ${agent.id} came back with ${format(resources)}, which is less than its reserved resources`;
   }
   const running = new Map<FrameworkId, Map<TaskId, true>>();
   for (const { frameworkId, taskId, state: name } of tasks) {
@@ -157,7 +164,9 @@ function changeFault(
   if (leftOf(total, usesOf(state, agent, runs)) === null) {
     return `Agent ${agent.id} came back with ${format(resources)}, which is less than its tasks use`;
   }
-  return hasRoomFor(state.allocator, total) ? null : "The cluster cannot count so many resources";
+  return hasRoomFor(state.allocator, total)
+    ? null
+    : "The cluster cannot count that many resources: the total would exceed the supported maximum";
 }
 
 export function decideDisconnectAgent(
@@ -175,7 +184,7 @@ export function decideDisconnectAgent(
   ]);
 }
 
-/** Only with very many tasks are the offers rescinded first. */
+/** Offers are rescinded after the task updates, unless the removal takes several entries. */
 export function decideUnregister(
   state: ClusterState,
   command: CommandOf<"unregister-agent">,
@@ -195,10 +204,10 @@ export function decideUnregister(
 }
 
 /**
- * Its deadline has passed: from disconnected to unreachable, from unreachable to forgotten. With more tasks than there
- * is room for it stays disconnected, or unreachable, and the next command goes on, a new leader's too if it does not
- * come back.
- * @param room events at most, and tasks and executors that one event ends
+ * Handles an expired agent deadline: a disconnected agent becomes unreachable, and an unreachable one is removed. If
+ * its tasks do not fit in one entry, the agent keeps its status and the next `expire` continues, even under a new
+ * leader.
+ * @param maxEvents the limit on events, and on the tasks and executors that one event removes
  */
 export function agentExpiryEvents(
   state: ClusterState,

@@ -1,4 +1,4 @@
-// Whether an agent is offered, as operators say, and the end of an agent, in the words of Mesos.
+// Operator calls that deactivate, reactivate or drain an agent, or mark it gone. Error messages follow Mesos.
 import type { AgentId, WallMillis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context, MarkAgentGone } from "../commands.ts";
@@ -14,7 +14,7 @@ type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 const GONE: RemovalNotice = { cause: "gone", message: "Agent has been marked gone" };
 
-/** Also one that is away, or deactivated already. */
+/** Also succeeds for an agent that is disconnected or already deactivated. */
 export function decideDeactivate(state: ClusterState, agentId: AgentId): Decision {
   const agent = state.agents.get(agentId);
   if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
@@ -35,8 +35,8 @@ export function decideReactivate(state: ClusterState, agentId: AgentId): Decisio
 }
 
 /**
- * Said again it takes the place of what was said before, also of a drain that is done. What an agent that is unreachable
- * is able to is not known: it is told when it comes back.
+ * A repeated call replaces the previous drain, even a finished one. An unreachable agent's capabilities are not
+ * checked; it receives the drain when it reregisters.
  */
 export function decideDrain(
   state: ClusterState,
@@ -63,7 +63,10 @@ function drainFault(state: ClusterState, { id, spec, connection }: Agent): strin
   return spec.drains === true ? null : `Agent ${id} is not capable of draining`;
 }
 
-/** Drains that are done: nothing of any task is left. An agent that is unreachable may have more than is known. */
+/**
+ * Returns the events for drains that have finished. An unreachable agent never counts as drained, because it may have
+ * unknown tasks.
+ */
 export function drainedEvents(state: ClusterState, wall: WallMillis, room: number): readonly Event[] {
   const events: Event[] = [];
   for (const agentId of state.draining.keys()) {
@@ -76,7 +79,7 @@ export function drainedEvents(state: ClusterState, wall: WallMillis, room: numbe
   return events;
 }
 
-/** What was offered of the agent has been rescinded. */
+/** The agent's offers have already been rescinded. */
 function endOfDrain(
   state: ClusterState,
   agent: Agent,
@@ -96,14 +99,14 @@ export function hasDrained(state: ClusterState): boolean {
   return false;
 }
 
-/** No task is left there, and no end of an operation that is not acknowledged. */
+/** An agent is drained when it has no tasks and no unacknowledged operations. */
 function isDrained({ operations }: ClusterState, { id, tasks, connection }: Agent): boolean {
   if (tasks.size > 0 || connection.kind === "unreachable") return false;
   for (const { agentId } of operations.values()) if (agentId === id) return false;
   return true;
 }
 
-/** Its tasks are told, those that are unreachable too; it is shut down and must not come back. */
+/** Sends status updates for all of the agent's tasks, including unreachable ones, and shuts it down for good. */
 export function decideMarkGone(state: ClusterState, command: MarkAgentGone, context: Context): Decision {
   const { agentId, begun } = command;
   if (state.goneAgents.get(agentId)?.cause === "gone") return dropped();
@@ -116,7 +119,7 @@ export function decideMarkGone(state: ClusterState, command: MarkAgentGone, cont
   return acceptedInPart([...away, ...events], { ...command, begun: { connectionId } });
 }
 
-/** Null while it is away. */
+/** Returns null if the agent is not connected. */
 export function connectionOf(agent: Agent): string | null {
   return agent.connection.kind === "connected" ? agent.connection.connectionId : null;
 }

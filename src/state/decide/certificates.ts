@@ -1,4 +1,4 @@
-// Certificates: noted when they come, revoked by operators; and whose an agent's id is.
+// Records and revokes certificates, and binds agent ids to them.
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Context, RegisterAgent } from "../commands.ts";
 import type { Event } from "../events.ts";
@@ -26,29 +26,32 @@ export function decideRevokeCertificate(
   if (revokedCertificates.has(certificate.id)) return dropped();
   const isFull = revokedCertificates.size >= CERTIFICATES_REVOKED_MAX;
   if (isFull && !hasEnded(firstToEnd(revokedCertificates), wall)) {
-    const most = `${CERTIFICATES_REVOKED_MAX} certificates are revoked (CERTIFICATES_REVOKED_MAX)`;
-    return rejected("certificate-refused", `${most}: a new authority (--tls-ca) ends them all`);
+    const most = `The limit of ${CERTIFICATES_REVOKED_MAX} revoked certificates is reached (CERTIFICATES_REVOKED_MAX)`;
+    return rejected(
+      "certificate-refused",
+      `${most}: replace the certificate authority (--tls-ca) to invalidate them all`,
+    );
   }
   return accepted([{ kind: "CertificateRevoked", certificate }]);
 }
 
 export function decideReleaseAgent({ agents }: ClusterState, agentId: AgentId): Decision {
   const agent = agents.get(agentId);
-  if (agent === undefined) return rejected("agent-not-found", `There is no agent ${agentId}`);
+  if (agent === undefined) return rejected("agent-not-found", `Agent ${agentId} not found`);
   return accepted(agent.holder === undefined ? [] : [{ kind: "AgentReleased", agentId }]);
 }
 
-/** Why whoever registers is not this agent; null if it may be. */
+/** Returns an error if the agent id is bound to a different certificate, or null. */
 export function holderFault({ id, holder }: Agent, { holder: comes }: RegisterAgent): string | null {
   if (holder === undefined || holder === comes) return null;
   const who = comes === undefined ? "without a certificate" : `with the certificate of ${comes}`;
   return (
-    `Agent ${id} belongs to ${holder}, and somebody has come as it ${who}. If its machine was rebuilt, let it take ` +
-    `the id over: tepui agents release ${id}`
+    `Agent ${id} belongs to ${holder}, but an agent tried to register with this id ${who}. If the machine was rebuilt, ` +
+    `release the id: tepui agents release ${id}`
   );
 }
 
-/** The first that comes with a certificate has the id. */
+/** Binds the agent id to the first certificate that registers with it. */
 export function claimOf(
   { format }: ClusterState,
   agentId: AgentId,

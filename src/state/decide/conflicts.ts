@@ -1,6 +1,5 @@
-// Which offers end because what they offer is used by somebody else: the first ACCEPT in the log wins. Only an agent of
-// which there is an optimistic offer can come to that, and a shared volume that is no more; all other offers are of
-// different resources.
+// Rescinds offers whose resources were just used by another framework: the first ACCEPT in the log wins. Offers overlap
+// only on an agent with optimistic offers or through a shared volume; all other offers are disjoint.
 import {
   add,
   availableOn,
@@ -17,10 +16,10 @@ import type { Event } from "../events.ts";
 import type { Agent, ClusterState, Offer } from "../model.ts";
 
 /**
- * What is rescinded, before the events by which the agent's unused resources become others.
- * @param ended offers that end by the command anyhow
- * @param before what of the unused is used or made something else
- * @param after what becomes of that
+ * Returns the rescinds to log before the events that use or convert the agent's resources.
+ * @param ended offers that the command removes anyway
+ * @param before the unused resources that the command uses or converts
+ * @param after what remains of them, or what they are converted to
  */
 export function rescindedForUse(
   state: ClusterState,
@@ -50,7 +49,7 @@ function hasOptimistic(state: ClusterState, agent: Agent): boolean {
   return false;
 }
 
-/** What no task and no executor uses: what nobody holds, and what is merely offered. Without what is shared. */
+/** Returns the non-shared resources that no task or executor uses, whether free or offered. */
 function unusedOn(state: ClusterState, agent: Agent): Resources {
   let unused = exclusiveOf(availableOn(state.allocator, agent.id));
   for (const { optimistic, resources } of offersOn(state, agent)) {
@@ -60,8 +59,8 @@ function unusedOn(state: ClusterState, agent: Agent): Resources {
 }
 
 /**
- * The offers that hold resources for one framework alone fit together, the newest before those that were left
- * unanswered for longest; and of each framework all that it has, for it may use its offers together.
+ * Chooses the offers that still fit, newest first. Exclusive offers must fit together across frameworks. An optimistic
+ * offer must fit together with its framework's other offers, because the framework may accept them in one call.
  */
 function keptOf(offers: readonly Offer[], left: Resources): ReadonlySet<OfferId> {
   const kept = new Set<OfferId>();

@@ -1,5 +1,4 @@
-// RESERVE, UNRESERVE, CREATE and DESTROY: whether they may be, and what is left of resources after them. The same for
-// frameworks and for operators.
+// Validates and applies RESERVE, UNRESERVE, CREATE and DESTROY, for both frameworks and operators.
 import {
   add,
   type Converted,
@@ -26,7 +25,7 @@ import { isInUse } from "../usage.ts";
 import { withKnownVolumes } from "../volumes.ts";
 import { isResize, resizeFault } from "./resize.ts";
 
-/** A framework in the role of its offers; null for an operator. */
+/** The framework and the role of its offers, or null for an operator. */
 export type Initiator = { readonly framework: Framework; readonly role: RoleName } | null;
 
 export interface Outcome {
@@ -36,9 +35,9 @@ export interface Outcome {
 }
 
 /**
- * What is wrong with the operation whatever there is of resources; null if nothing.
- * @param total of the agent
- * @param uses what tasks and executors hold there
+ * Returns a validation error that does not depend on the available resources, or null.
+ * @param total the agent's total resources
+ * @param uses the resources of the agent's tasks and executors
  */
 export function conversionFault(
   operation: Conversion,
@@ -49,12 +48,13 @@ export function conversionFault(
   const { type, resources, source } = operation;
   if (operation.invalid !== null) return operation.invalid;
   if (!isResize(type) && source !== null) {
-    if (by !== null) return "Only operators may name a source";
-    if (!sameButReserved(source, resources)) return "The source is not what is to be reserved";
+    if (by !== null) return "Only operators may specify a source";
+    if (!sameButReserved(source, resources))
+      return "The source must differ from the resources only in its reservations";
   }
   const large = resources.find(({ meta }) => meta.length > META_CHARACTERS_MAX);
   if (large !== undefined)
-    return `Resource ${large.name} is described in more than ${META_CHARACTERS_MAX} characters (META_CHARACTERS_MAX)`;
+    return `The metadata of resource ${large.name} exceeds ${META_CHARACTERS_MAX} characters (META_CHARACTERS_MAX)`;
   if (total.length + resources.length > AGENT_RESOURCES_MAX) {
     return `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`;
   }
@@ -66,7 +66,7 @@ export function conversionFault(
   return fault ?? (isInUse(uses(), resources) ? "Persistent volumes in use" : null);
 }
 
-/** A volume that is to be destroyed or resized is the one of that role and id, however it was to be used. */
+/** Matches the volumes to destroy or resize by role and id, ignoring their mount settings. */
 export function withVolumesOf(operation: Conversion, total: Resources): Conversion {
   const { type, resources, source } = operation;
   if (type !== "DESTROY" && !isResize(type)) return operation;
@@ -74,7 +74,10 @@ export function withVolumesOf(operation: Conversion, total: Resources): Conversi
   return { ...operation, resources: withKnownVolumes(resources, total), source: known };
 }
 
-/** What becomes of the resources, or in Mesos' words what is not among them. @param role they are allocated to */
+/**
+ * Applies the operation, or returns Mesos' error message if the resources are not available.
+ * @param role the allocation role, used in the message
+ */
 export function convert(
   available: Resources,
   operation: Conversion,
@@ -89,7 +92,7 @@ export function convert(
   return { left, consumed: sum(steps.map(({ from }) => from)), converted: sum(steps.map(({ to }) => to)) };
 }
 
-/** What the operation takes. */
+/** Returns the resources that the operation consumes. */
 export function neededBy(operation: Conversion): Resources {
   return sum(stepsOf(operation).map(({ from }) => from));
 }
@@ -156,7 +159,7 @@ function dynamicFault(resource: Resource, { reservations = [] }: Meta): string |
   return `Resource ${format([resource])} is not dynamically reserved`;
 }
 
-/** A refinement is for a role below that of what it refines. */
+/** A refined reservation must be for a descendant of the outer reservation's role. */
 function stackFault(resource: Resource, stack: readonly Reservation[]): string | null {
   for (const [index, { role, type }] of stack.entries()) {
     if (index === 0) continue;
@@ -177,7 +180,7 @@ function initiatorFault(stack: readonly Reservation[], by: Initiator): string | 
     return `Resources that are allocated to role '${role}' cannot be reserved for role '${innermost.role}'`;
   }
   if (stack.length > 1 && !framework.spec.capabilities.includes("RESERVATION_REFINEMENT")) {
-    return "The framework has no capability RESERVATION_REFINEMENT";
+    return "The framework lacks the RESERVATION_REFINEMENT capability";
   }
   return principalFault("reservation", innermost.principal, framework);
 }
@@ -185,8 +188,8 @@ function initiatorFault(stack: readonly Reservation[], by: Initiator): string | 
 function principalFault(what: string, named: string | undefined, { spec }: Framework): string | null {
   if (spec.principal === null || spec.principal === named) return null;
   return named === undefined
-    ? `The ${what} has no principal, and the framework's is '${spec.principal}'`
-    : `The ${what} has the principal '${named}', and the framework's is '${spec.principal}'`;
+    ? `The ${what} has no principal, but the framework's principal is '${spec.principal}'`
+    : `The ${what} has the principal '${named}', but the framework's principal is '${spec.principal}'`;
 }
 
 function createFault(volumes: Resources, total: Resources, by: Initiator): string | null {
@@ -203,7 +206,7 @@ function createFault(volumes: Resources, total: Resources, by: Initiator): strin
   return null;
 }
 
-/** Ids are unique for a role on an agent. */
+/** Persistence ids are unique per role and agent. */
 function keyOfVolume({ meta }: Resource): readonly string[] {
   const { disk, reservations = [] } = metaOf(meta);
   const id = disk?.persistence?.id;
@@ -213,38 +216,40 @@ function keyOfVolume({ meta }: Resource): readonly string[] {
 function volumeFault(resource: Resource, meta: Meta, by: Initiator): string | null {
   const { disk, reservations = [] } = meta;
   const text = format([resource]);
-  if (disk?.persistence === undefined) return `Resource ${text} is no persistent volume`;
-  if (resource.name !== "disk") return `Resource ${text} is no disk`;
-  if (reservations.length === 0) return `Resource ${text} is not reserved, as a persistent volume must be`;
+  if (disk?.persistence === undefined) return `Resource ${text} is not a persistent volume`;
+  if (resource.name !== "disk") return `Resource ${text} is not a disk`;
+  if (reservations.length === 0)
+    return `Resource ${text} is not reserved; a persistent volume requires reserved resources`;
   if (meta.revocable !== undefined) return `Resource ${text} is revocable`;
   const { volume } = disk;
   if (volume === undefined) return `Persistent volume ${text} has no 'volume'`;
   if (volume.host_path !== undefined) return `Persistent volume ${text} must not have a 'host_path'`;
-  if (volume.mode !== "RW") return `Persistent volume ${text} must be made in mode RW`;
+  if (volume.mode !== "RW") return `Persistent volume ${text} must be created in mode RW`;
   const fault = idFault(disk.persistence.id) ?? pathFault(volume.container_path);
   if (fault !== null || by === null) return fault;
   if (meta.shared !== undefined && !by.framework.spec.capabilities.includes("SHARED_RESOURCES")) {
-    return "The framework has no capability SHARED_RESOURCES";
+    return "The framework lacks the SHARED_RESOURCES capability";
   }
   return principalFault("persistent volume", disk.persistence.principal, by.framework);
 }
 
-/** It is a directory's name on the agent. */
+/** The id becomes a directory name on the agent. */
 function idFault(id: string): string | null {
   const isName = id !== "" && id !== "." && id !== ".." && !/[/\\\p{Cc}]/u.test(id);
   return isName && id.length <= ID_CHARACTERS_MAX
     ? null
-    : `Persistence ID '${id}' is no good name of a directory`;
+    : `Persistence ID '${id}' is not a valid directory name`;
 }
 
 function pathFault(path: string): string | null {
   const isInside = path !== "" && !path.split("/").includes("..") && !/\p{Cc}/u.test(path);
   return isInside
     ? null
-    : `The container_path '${path}' of a persistent volume must not lead out of the container`;
+    : `The container_path '${path}' of a persistent volume must not point outside the container`;
 }
 
 function destroyFault(resource: Resource, meta: Meta, total: Resources): string | null {
-  if (meta.disk?.persistence === undefined) return `Resource ${format([resource])} is no persistent volume`;
+  if (meta.disk?.persistence === undefined)
+    return `Resource ${format([resource])} is not a persistent volume`;
   return containsWhole(total, [resource]) ? null : "Persistent volumes not found";
 }

@@ -1,7 +1,6 @@
-// What an agent that has registered must be told, and which of its executors are lost: of one with very many tasks more than
-// an entry has room for. The first part is in the entry by which it is registered, the rest follows in entries of its own,
-// before anything else is decided. If leadership is lost there, the agent registers with the next leader, and all of it is
-// worked out anew.
+// Splits the corrections for a registering agent (tasks to run or kill, lost executors) over several entries if they do
+// not fit in one. The first part goes in the registration entry, and the rest follows before any other command. If
+// leadership is lost midway, the agent registers with the next leader, which recomputes them.
 import type { AgentId } from "../../kernel/ids.ts";
 import { packedBytesAtMost } from "../codec/packed-size.ts";
 import type { CorrectAgent } from "../commands.ts";
@@ -12,11 +11,11 @@ import { type Accepted, accepted, acceptedInPart, dropped } from "./decision.ts"
 
 export interface Parted {
   readonly first: AgentCorrections;
-  /** Null if there is no more. */
+  /** Null if everything fits in `first`. */
   readonly rest: AgentCorrections | null;
 }
 
-/** At least one of all, and no more than an entry has room for. */
+/** Takes as much as fits in one entry, but at least one item. */
 export function firstPart({ lostExecutors, corrections }: AgentCorrections): Parted {
   const room = { count: TASKS_AT_ONCE_MAX, bytes: CORRECTIONS_BYTES_MAX };
   const { run, kill, shutdownExecutors, shutdownFrameworks } = corrections;
@@ -36,7 +35,7 @@ export function firstPart({ lostExecutors, corrections }: AgentCorrections): Par
   return { first, rest: isEmpty(rest) ? null : rest };
 }
 
-/** The entry that registers the agent, or one after it. */
+/** Completes the registration, or schedules the remaining corrections. */
 export function withRest(
   events: readonly Event[],
   agentId: AgentId,
@@ -54,7 +53,7 @@ export function decideCorrect(state: ClusterState, { agentId, connectionId, rest
   return withRest([{ kind: "AgentCorrected", agentId, ...first }], agentId, connectionId, left);
 }
 
-/** @param room what is left of it; the first item of all is taken even if it does not fit */
+/** @param budget the remaining budget, updated in place. The entry's first item is taken even if it does not fit. */
 function cut<Item>(
   items: readonly Item[],
   room: { count: number; bytes: number },

@@ -1,6 +1,5 @@
-// Deadlines that have passed become events: frameworks that did not come back, agents that are silent, offers and
-// filters that are too old. And agents that have drained are found here, and frameworks that are to be
-// asked about agents that will be away.
+// Turns expired deadlines into events: framework failover timeouts, agent timeouts, offer timeouts and filter expiry.
+// Also finds finished drains and inverse offers that are due.
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
@@ -22,7 +21,7 @@ import { hasQuestions, inverseOffersDue } from "./inverse-offers.ts";
 import { operationsDue } from "./operations.ts";
 import { removalOf, remove, taskCount } from "./removal.ts";
 
-/** Frameworks go first. While their tasks are too many for one command the rest is left to the next. */
+/** Handles frameworks first. If their tasks do not fit in one entry, a follow-up `expire` continues. */
 export function decideExpire(state: ClusterState, context: Context): Accepted {
   const events: Event[] = [];
   let tasks = 0;
@@ -63,7 +62,7 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
   return events;
 }
 
-/** False if `expire` would lead to no event: a look that costs next to nothing when nothing is due. */
+/** A cheap check that returns false if `expire` would produce no events. */
 export function hasExpired(state: ClusterState, now: Millis): boolean {
   if (isDue(state.absentFrameworks, now) || isDue(state.absentAgents, now)) return true;
   if (hasDrained(state) || hasQuestions(state, now)) return true;
@@ -86,7 +85,9 @@ function due<Id>(deadlines: ReadonlyMap<Id, Millis>, now: Millis): readonly Id[]
   return ids;
 }
 
-/** Offers of frameworks and agents that expire in the same command are none: those are not connected. */
+/**
+ * Frameworks and agents that expire in the same command are disconnected and have no offers, so there is no overlap.
+ */
 function oldOffers(state: ClusterState, now: Millis): readonly Event[] {
   const { offerTimeoutMs: timeoutMs } = state.policy;
   if (timeoutMs === null) return [];

@@ -1,4 +1,4 @@
-// What `decide` answers, and short ways to say it.
+// The result type of `decide`, and its constructors.
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { Command, Rejection } from "../commands.ts";
 import type { Effect } from "../effects.ts";
@@ -8,17 +8,17 @@ export type Decision = Accepted | { readonly kind: "rejected"; readonly rejectio
 
 export interface Accepted {
   readonly kind: "accepted";
-  /** Empty when nothing changes. */
+  /** Empty if the state does not change. */
   readonly events: readonly Event[];
   readonly reply: Reply | null;
   /**
-   * Answers that are not logged (reconciliation, messages, repeated updates). They show the state as decided on: to be
-   * delivered only when every event decided before is committed, after the effects of these events.
+   * Responses that are not logged (reconciliation, messages, repeated updates). They reflect the state at decision
+   * time, so they are delivered only after all earlier events are committed, and after the effects of `events`.
    */
   readonly effects: readonly Effect[];
   /**
-   * There is more to be done than one entry should hold: this is to be decided for the next entry, before any other
-   * command. What came of the command is told when all is done.
+   * A follow-up command for work that does not fit in one entry. It is decided before any other command, and the client
+   * gets its response after the last follow-up.
    */
   readonly next?: Command;
 }
@@ -32,7 +32,7 @@ export function accepted(events: readonly Event[], reply: Reply | null = null): 
   return { kind: "accepted", events, reply, effects: [] };
 }
 
-/** A bounded part of what the command leads to; the rest is decided as `next`. */
+/** Accepts a bounded part of the command's work and leaves the rest to `next`. */
 export function acceptedInPart(
   events: readonly Event[],
   next: Command,
@@ -41,7 +41,7 @@ export function acceptedInPart(
   return { kind: "accepted", events, reply: null, effects, next };
 }
 
-/** Nothing changes and nothing is said: Mesos answers 202 and drops the call. */
+/** Accepts the command without events or effects, as Mesos responds 202 and drops the call. */
 export function dropped(): Accepted {
   return accepted([]);
 }

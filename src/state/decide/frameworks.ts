@@ -1,4 +1,4 @@
-// Frameworks come, are silent for a while, and go.
+// Framework lifecycle: subscribe, update, disconnect, teardown, revive and suppress.
 import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
 import type { Command, Context, Subscribe, UpdateFramework } from "../commands.ts";
 import type { Event } from "../events.ts";
@@ -11,7 +11,7 @@ import { remove } from "./removal.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
-/** A framework whose calls are taken, or the refusal (400 unknown, 403 not connected). */
+/** Returns the connected framework, or a rejection (400 if unknown, 403 if not connected). */
 export function connectedFramework(
   state: ClusterState,
   frameworkId: FrameworkId,
@@ -54,7 +54,7 @@ function subscriptionFault(
   }
   const invalid = (message: string) => rejected("subscription-invalid", message);
   if (frameworkId !== null && (frameworkId.length === 0 || frameworkId.length > ID_CHARACTERS_MAX)) {
-    return invalid(`A framework id has 1 to ${ID_CHARACTERS_MAX} characters`);
+    return invalid(`A framework id must have 1 to ${ID_CHARACTERS_MAX} characters`);
   }
   const foreign = foreignRoles(spec, suppressedRoles);
   if (foreign !== null) return invalid(foreign);
@@ -63,15 +63,15 @@ function subscriptionFault(
   if (known === undefined) {
     return state.frameworks.size < FRAMEWORKS_MAX
       ? null
-      : invalid(`The cluster has ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX)`);
+      : invalid(`The cluster has reached the limit of ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX)`);
   }
-  // One that was nobody's is its caller's from now on.
+  // A framework without a principal adopts the authenticated one.
   const isTaken = known.spec.principal === null && spec.principal === askedBy;
   const change = isTaken ? null : changeOf("principal", known.spec, spec);
   return change === null ? null : invalid(change);
 }
 
-/** Offers in roles that it leaves are rescinded, others stay, also those in roles that it suppresses. */
+/** Rescinds offers in the roles that the framework leaves. Other offers stay, including those in suppressed roles. */
 export function decideUpdateFramework(state: ClusterState, command: UpdateFramework): Decision {
   const found = connectedFramework(state, command.frameworkId);
   if ("refusal" in found) return found.refusal;
@@ -138,7 +138,7 @@ function changeOf(
   return `Updating 'FrameworkInfo.${field}' is unsupported; attempted to update from '${from}' to '${to}'`;
 }
 
-/** User and checkpoint stay what they were, without a word. */
+/** Silently keeps the previous `user` and `checkpoint`. */
 function keepImmutable(before: FrameworkSpec, after: FrameworkSpec): FrameworkSpec {
   if (before.user === after.user && before.checkpoint === after.checkpoint) return after;
   const { user, checkpoint } = before;
@@ -150,7 +150,7 @@ function newFrameworkId(state: ClusterState): FrameworkId {
   return `${state.clusterId}-${number}` as FrameworkId;
 }
 
-/** Removed at once without a failover timeout. The end of a stream that was replaced says nothing. */
+/** Removes a framework without a failover timeout immediately. Ignores the closing of a replaced stream. */
 export function decideDisconnect(
   state: ClusterState,
   { frameworkId, streamId }: CommandOf<"disconnect-framework">,
@@ -176,7 +176,7 @@ export function decideTeardown(
   return remove(state, framework, cause, context);
 }
 
-/** One role that it has not drops the whole call. */
+/** Drops the whole call if it names a role that the framework does not have. */
 export function decideRevive(state: ClusterState, command: CommandOf<"revive">): Decision {
   const found = connectedFramework(state, command.frameworkId);
   if ("refusal" in found) return found.refusal;
@@ -185,7 +185,7 @@ export function decideRevive(state: ClusterState, command: CommandOf<"revive">):
   return accepted([{ kind: "FrameworkRevived", frameworkId: command.frameworkId, roles }]);
 }
 
-/** Offers that are out stay. */
+/** Outstanding offers are not rescinded. */
 export function decideSuppress(state: ClusterState, command: CommandOf<"suppress">): Decision {
   const found = connectedFramework(state, command.frameworkId);
   if ("refusal" in found) return found.refusal;

@@ -1,5 +1,5 @@
-// Whom to ask about agents that are to be away: every framework that holds something of one, offers among it, if it is
-// not asked already and has not said when it wants to be asked again. And what becomes of their answers.
+// Inverse offers for agents with scheduled maintenance. Every framework with an allocation or an offer on such an agent
+// gets one, unless it has one outstanding or its filter has not expired. Also records the frameworks' responses.
 import type { AgentId, FrameworkId, Millis, OfferId } from "../../kernel/ids.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
@@ -54,7 +54,7 @@ function* questions(state: ClusterState, now: Millis): Generator<Question> {
   }
 }
 
-/** Questions that are not the framework's, or are over, are passed over. */
+/** Skips inverse offers that are not outstanding for the framework. */
 export function decideInverseAnswer(
   state: ClusterState,
   command: Extract<Command, { kind: "answer-inverse-offers" }>,

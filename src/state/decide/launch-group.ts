@@ -1,4 +1,4 @@
-// A task group of an ACCEPT against what is left of the offers: all its tasks are launched, or none.
+// Validates a task group against the remaining offered resources. All of its tasks are launched, or none.
 import { sum } from "../../allocator/index.ts";
 import type { TaskId } from "../../kernel/ids.ts";
 import type { LaunchGroup } from "../commands.ts";
@@ -9,7 +9,7 @@ import { filledExecutor } from "../opaque.ts";
 import { withKnownVolumes } from "../volumes.ts";
 import { allocatedText, type Launching, startsOf, taskFaultHere, use } from "./launch.ts";
 
-/** Takes what the group needs out of what is left; or says why it cannot be. */
+/** Subtracts the group's resources from the remaining ones, or returns an error message. */
 export function launchGroup(launching: Launching, group: LaunchGroup): TaskGroupLaunched | string {
   if (group.operationId !== null) return "A LAUNCH_GROUP operation must not have an id";
   if (group.invalid !== null) return group.invalid;
@@ -19,7 +19,7 @@ export function launchGroup(launching: Launching, group: LaunchGroup): TaskGroup
   return outcome;
 }
 
-/** @param taken ids that count as used from now on */
+/** @param taken collects the task ids added to the context, so that the caller can roll them back */
 function takeTasks(launching: Launching, { tasks }: LaunchGroup, taken: TaskId[]): string | null {
   for (const task of tasks) {
     const fault = taskFaultHere(launching, task);
@@ -58,15 +58,15 @@ function launchTaken(launching: Launching, { executor, tasks }: LaunchGroup): Ta
   };
 }
 
-/** Masters and agents of older versions know no groups. */
+/** Older masters and agents do not support task groups. */
 function unreadyFault({ state, agentId }: Launching): string | null {
   if (state.format < EVENT_KINDS.TaskGroupLaunched.since) {
-    return "A master of an older version belongs to the cluster: task groups can be launched when all are of the new one";
+    return "The cluster has a master of an older version: upgrade all masters to launch task groups";
   }
   const { spec } = agentOf(state, agentId);
   return spec.takesGroups === true
     ? null
-    : `Agent ${agentId} (${spec.hostname}, version ${spec.version}) runs no task groups`;
+    : `Agent ${agentId} (${spec.hostname}, version ${spec.version}) does not support task groups`;
 }
 
 function tooMuch({ left, role }: Launching, needed: Parameters<typeof sum>[0]): string {

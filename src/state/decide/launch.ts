@@ -1,4 +1,4 @@
-// One task of a LAUNCH against what is left of the offers.
+// Validates one task of a LAUNCH against the remaining offered resources.
 import {
   add,
   containsWhole,
@@ -20,38 +20,43 @@ import type { ClusterState, Framework, Opaque } from "../model.ts";
 import { filledExecutor, filledTask, sameOpaque } from "../opaque.ts";
 import { withKnownVolumes } from "../volumes.ts";
 
-/** One ACCEPT in the course of being decided. */
+/** Mutable state of an ACCEPT while its operations are decided. */
 export interface Launching {
   readonly state: ClusterState;
   readonly framework: Framework;
   readonly agentId: AgentId;
   readonly role: RoleName;
-  /** What the tasks so far have not taken. */
+  /** Offered resources not yet used by a task. */
   left: Resources;
-  /** Copies of shared resources on the agent: of all holders, and of the tasks so far. */
+  /** Copies of shared resources on the agent: across all holders, and used by this call's tasks. */
   heldCopies: Resources;
   usedCopies: Resources;
-  /** Operations that convert resources so far. */
+  /** Number of conversion operations so far. */
   conversions: number;
-  /** Operations so far whose end the framework is told. */
+  /** Number of operations so far that requested feedback. */
   told: number;
-  /** The framework's unacknowledged operations before this call. Counted once: that scans those of the whole cluster. */
+  /**
+   * The framework's unacknowledged operations before this call. Cached, because counting scans all operations in the
+   * cluster.
+   */
   unacknowledged?: number;
-  /** All that the agent has, as operations of the call have made it. */
+  /** The agent's total resources after this call's operations so far. */
   total: Resources;
-  /** Of what was offered what no operation has taken: the rest was not there for others in between, if it is again. */
+  /**
+   * Offered resources that no operation has consumed. Resources that were converted and converted back do not count.
+   */
   untouched: Resources;
-  /** What they have made and no later one has taken: it is not declined by not being used. */
+  /** Results of conversions that no later operation has consumed. They are not filtered when left unused. */
   converted: Resources;
   /** Tasks launched so far. */
   readonly taskIds: Set<TaskId>;
-  /** Executors that these start. */
+  /** Executors started by these tasks. */
   readonly executors: Map<ExecutorId, StartedExecutor>;
   readonly now: Millis;
   readonly wall: WallMillis;
 }
 
-/** Takes what the task needs out of what is left; or says why it cannot be. */
+/** Subtracts the task's resources from the remaining ones, or returns an error message. */
 export function launchTask(launching: Launching, task: TaskSpec): TaskLaunched | string {
   const { framework, role } = launching;
   const fault = taskFault(launching, task);
@@ -87,7 +92,7 @@ function taskFault(launching: Launching, task: TaskSpec): string | null {
   return taskFaultHere(launching, task);
 }
 
-/** What is wrong with the task as things are, its resources and executor aside. */
+/** Validates the task against the current state, apart from resource availability and its executor. */
 export function taskFaultHere(
   { framework, agentId, taskIds }: Launching,
   task: Pick<TaskSpec, "taskId" | "agentId" | "resources">,
@@ -105,12 +110,12 @@ export function taskFaultHere(
   const count = tasks.size + taskIds.size;
   return count < TASKS_PER_FRAMEWORK_MAX
     ? null
-    : `The framework has ${TASKS_PER_FRAMEWORK_MAX} tasks (TASKS_PER_FRAMEWORK_MAX)`;
+    : `The framework has reached the limit of ${TASKS_PER_FRAMEWORK_MAX} tasks (TASKS_PER_FRAMEWORK_MAX)`;
 }
 
 /**
- * What a new executor costs; null if it lives or an earlier task starts it.
- * @param wire the ExecutorInfo, filled in
+ * Returns the executor to start, null if it is running or an earlier task starts it, or an error message.
+ * @param wire the ExecutorInfo with allocation_info and framework_id filled in
  */
 export function startsOf(
   launching: Launching,
@@ -135,9 +140,9 @@ function differences(existing: Opaque, wire: Opaque): string {
 }
 
 /**
- * Takes them out of what is left, one after the other, so that a port that two name is asked for twice. What is shared
- * stays for others. If not all can be had nothing is taken.
- * @returns why it cannot be; null if it has been done
+ * Subtracts the parts from the remaining resources one by one, so a port requested twice fails. Shared resources stay
+ * available. Subtracts nothing unless all parts fit.
+ * @returns an error message, or null on success
  */
 export function use(launching: Launching, parts: readonly Resources[], tooMuch: () => string): string | null {
   let { left, heldCopies, usedCopies } = launching;
@@ -146,7 +151,7 @@ export function use(launching: Launching, parts: readonly Resources[], tooMuch: 
     left = withoutExclusive(left, part);
     for (const each of sharedOf(part)) {
       if (copiesIn(heldCopies, each) >= SHARED_COPIES_MAX)
-        return `${format([each])} is shared by ${SHARED_COPIES_MAX} already`;
+        return `${format([each])} has reached the limit of ${SHARED_COPIES_MAX} shared copies`;
       heldCopies = add(heldCopies, [each]);
       usedCopies = add(usedCopies, [each]);
     }

@@ -1,4 +1,5 @@
-// A new leader begins: the first of all founds the cluster, and each brings the policy that its operator has set.
+// The first command of a new leader. It bootstraps the cluster if the log is empty and records the leader's configured
+// policy.
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { after } from "../lookups.ts";
@@ -29,7 +30,7 @@ export function decideLead(
   ]);
 }
 
-/** Where optimistic offers are made no more, those that are out end: nothing would count them against quotas. */
+/** Disabling optimistic offers rescinds the outstanding ones, because nothing would count them against quotas. */
 export function decideSetPolicy(state: ClusterState, policy: Policy): Decision {
   const changes = policyChanged(state, policy);
   if (policy.optimisticAfterMs !== null || state.policy.optimisticAfterMs === null) return accepted(changes);
@@ -40,7 +41,7 @@ export function decideSetPolicy(state: ClusterState, policy: Policy): Decision {
   return accepted([...rescinded, ...changes]);
 }
 
-/** What is set otherwise than it was. Offers that were made by the policy of before stand. */
+/** Records the settings that changed. Offers made under the previous policy stay valid. */
 function policyChanged(state: ClusterState, policy: Policy): readonly Event[] {
   const changes = policyChanges(state.policy, policy);
   return Object.keys(changes).length === 0 ? [] : [{ kind: "PolicyChanged", changes }];

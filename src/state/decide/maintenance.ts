@@ -1,4 +1,4 @@
-// Maintenance of machines: up, in the schedule ("draining", which is only a word to frameworks), down.
+// Machine maintenance. A machine is up, draining (scheduled, which only notifies frameworks) or down.
 
 import { pushAll } from "../../kernel/lists.ts";
 import type { Context, StartMaintenance } from "../commands.ts";
@@ -12,7 +12,7 @@ import { accepted, acceptedInPart, type Decision, rejected } from "./decision.ts
 
 const DOWN: RemovalNotice = { cause: "maintenance", message: "Operator initiated 'Machine DOWN'" };
 
-/** What is offered of agents whose unavailability changes is rescinded, so that it is offered anew with what is true. */
+/** Rescinds the offers of agents whose unavailability changes, so that new offers carry the current schedule. */
 export function decideSchedule(state: ClusterState, windows: readonly MaintenanceWindow[]): Decision {
   const planned = new Map<string, Unavailability>();
   for (const { machines, unavailability } of windows) {
@@ -37,7 +37,7 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
   return accepted([...events, { kind: "MaintenanceScheduled", windows }]);
 }
 
-/** Machines that come, go, or are unavailable at another time. */
+/** Returns the machines that are added, removed or rescheduled. */
 function changed(state: ClusterState, planned: ReadonlyMap<string, Unavailability>): ReadonlySet<string> {
   const { machines } = state.maintenance;
   return new Set(
@@ -49,9 +49,9 @@ function changed(state: ClusterState, planned: ReadonlyMap<string, Unavailabilit
 }
 
 /**
- * Agents on the machines are removed, one after the other, but for those that are unreachable: these find the machine
- * down when they come back. Where that takes several entries the last of them takes the machines down: if leadership is
- * lost before, the operator may say it again, and what is left is ended then.
+ * Removes the machines' agents one by one. Unreachable agents are skipped; they are rejected when they reregister. If
+ * this takes several entries, the last one marks the machines down, so after a leader change the operator can repeat
+ * the call to finish.
  */
 export function decideStartMaintenance(
   state: ClusterState,

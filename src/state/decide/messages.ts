@@ -1,4 +1,4 @@
-// Best-effort messages: passed on if the receiver is connected now, else lost. Nothing is logged.
+// Best-effort messages. They are forwarded if the receiver is connected and dropped otherwise. Nothing is logged.
 import type { Command } from "../commands.ts";
 import { isConnected } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";

@@ -1,5 +1,5 @@
-// Operations of operators on an agent's resources. What is offered is rescinded if that makes room, with a filter as if
-// its framework had declined it; an operation that cannot be carried out costs no offer.
+// Operator operations on an agent's resources. Offers that hold the needed resources are rescinded, with a filter as if
+// they were declined. A rejected operation rescinds nothing.
 import { add, availableOn, equal, unite, without } from "../../allocator/index.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { totalOf } from "../agent-resources.ts";
@@ -28,7 +28,7 @@ export function decideOperate(
   const { offers, outcome } = makeRoom(state, agent, operation);
   if (typeof outcome === "string") return rejected("operation-conflict", outcome);
   if (!leavesUses(state, agent, outcome)) {
-    return rejected("operation-conflict", "Tasks that are unreachable with the agent use the resources");
+    return rejected("operation-conflict", "The resources are in use by unreachable tasks on the agent");
   }
   const events: Event[] = [];
   if (offers.length > 0) {
@@ -46,14 +46,17 @@ export function decideOperate(
   return accepted(events);
 }
 
-/** What tasks held that are unreachable is free, and theirs when the agent comes back: of one that is away, that is. */
+/**
+ * Checks that an agent that is not connected still has room for its unreachable tasks, which reclaim their resources
+ * when it returns.
+ */
 function leavesUses(state: ClusterState, agent: Agent, { consumed, converted }: Outcome): boolean {
   if (agent.connection.kind === "connected") return true;
   const total = add(without(totalOf(agent), consumed), converted);
   return leftOf(total, usesOf(state, agent)) !== null;
 }
 
-/** The oldest offers that bring nearer what is needed, as many as it takes. */
+/** Picks the oldest offers that contain missing resources, until the operation fits. */
 function makeRoom(
   state: ClusterState,
   agent: Agent,

@@ -1,5 +1,5 @@
-// Feedback of operations: acknowledgements, what is told again, and reconciliation. An operation is done by the event
-// that changes the agent's resources, so the only states that it can be told in are finished and refused.
+// Operation feedback: acknowledgement, retries and reconciliation. The event that changes the agent's resources also
+// completes the operation, so an operation is only ever reported as finished or rejected.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
 import type { Command } from "../commands.ts";
 import type { Effect, FrameworkEvent } from "../effects.ts";
@@ -20,7 +20,7 @@ import { connectedFramework } from "./frameworks.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
-/** One that is not waited for is passed over, as Mesos does. */
+/** Ignores an acknowledgement for an operation that is not pending, as Mesos does. */
 export function decideAcknowledgeOperation(
   state: ClusterState,
   { frameworkId, operationId, uuid }: CommandOf<"acknowledge-operation">,
@@ -56,16 +56,19 @@ export function decideReconcileOperations(
   );
 }
 
-/** Why the framework may not be given feedback of so many more; null if it may. @param unacknowledged its operations so far */
+/**
+ * Returns an error if `more` operations would exceed a feedback limit, or null.
+ * @param unacknowledged the framework's current number of unacknowledged operations
+ */
 export function feedbackFault(state: ClusterState, unacknowledged: number, more: number): string | null {
   if (state.operations.size + more > OPERATIONS_MAX)
-    return `${OPERATIONS_MAX} operations wait to be acknowledged (OPERATIONS_MAX)`;
+    return `${OPERATIONS_MAX} operations are unacknowledged (OPERATIONS_MAX)`;
   return unacknowledged + more > OPERATIONS_PER_FRAMEWORK_MAX
-    ? `${OPERATIONS_PER_FRAMEWORK_MAX} operations of the framework wait to be acknowledged (OPERATIONS_PER_FRAMEWORK_MAX)`
+    ? `${OPERATIONS_PER_FRAMEWORK_MAX} operations of the framework are unacknowledged (OPERATIONS_PER_FRAMEWORK_MAX)`
     : null;
 }
 
-/** Statuses that are due to be told again, at most OPERATIONS_TOLD_MAX. */
+/** Returns an event for the statuses that are due for a retry, at most OPERATION_RETRIES_MAX. */
 export function operationsDue(state: ClusterState, now: Millis): readonly Event[] {
   const operations = [];
   for (const { number, frameworkId, told } of state.operations.values()) {
@@ -77,7 +80,7 @@ export function operationsDue(state: ClusterState, now: Millis): readonly Event[
   return operations.length === 0 ? [] : [{ kind: "OperationsTold", operations }];
 }
 
-/** When a status that is told now is told again. */
+/** Returns the first retry schedule for a status that is sent now. */
 export function firstRetry(now: Millis): { readonly againAt: Millis; readonly waitMs: number } {
   return { againAt: after(now, OPERATION_RETRY_MS_MIN), waitMs: OPERATION_RETRY_MS_MIN };
 }
@@ -89,7 +92,7 @@ export function* operationsOf(
   for (const operation of state.operations.values()) if (operation.frameworkId === id) yield operation;
 }
 
-/** Answers to reconciliation have no uuid and are not acknowledged. */
+/** Reconciliation responses have no uuid and are not acknowledged. */
 function finished({ id }: Framework, { operationId, agentId }: FinishedOperation): Effect {
   return toFramework(id, { kind: "operation-finished", operationId, agentId, uuid: null });
 }

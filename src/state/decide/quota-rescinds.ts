@@ -1,5 +1,5 @@
-// Which offers end when quotas change: those by which a role would have more than its new limit, and then as many as it
-// takes for what is newly guaranteed to be free, of those whose end brings that nearer. The oldest first, each whole.
+// Chooses the offers to rescind when quotas change: first those that put a role over its new limit, then as many as
+// needed to free the new guarantees. Offers are rescinded whole, oldest first.
 import { chargesOf, exclusiveOf, type Quota, type QuotaPlan } from "../../allocator/index.ts";
 import { countsAgainstQuota, factsOf } from "../../allocator/meta.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
@@ -15,7 +15,10 @@ interface RescindedOffer {
   readonly offerId: OfferId;
 }
 
-/** At most RESCINDED_OFFERS_MAX, and all that are optimistic. @param plan with the changes in it */
+/**
+ * Returns at most RESCINDED_OFFERS_MAX offers, plus all optimistic ones.
+ * @param plan already includes the changes
+ */
 export function rescindedForQuotas(
   state: ClusterState,
   plan: QuotaPlan,
@@ -29,14 +32,14 @@ export function rescindedForQuotas(
   return [...rescinding.offers, ...optimisticOffers(state)];
 }
 
-/** They were made within the room that quotas left before: all of them end, and the next cycle makes others. */
+/** Optimistic offers were made under the old quota headroom, so all are rescinded. The next cycle makes new ones. */
 function* optimisticOffers(state: ClusterState): Generator<RescindedOffer> {
   for (const { id, frameworkId, optimistic } of state.offers.values()) {
     if (optimistic === true) yield { frameworkId, offerId: id };
   }
 }
 
-/** What is offered in the roles and below them, as it counts against quotas. */
+/** Returns the offered amounts that count against the quota of each role, including its descendants. */
 export function offeredAmounts(
   state: ClusterState,
   roles: ReadonlySet<RoleName>,
@@ -57,11 +60,11 @@ class Rescinding {
   readonly #plan: QuotaPlan;
   readonly #changes: Changes;
   readonly #rescinded: Set<OfferId> = new Set();
-  /** What counts against the quota of a role, without the offers that are rescinded. */
+  /** Quota consumption per role, excluding the rescinded offers. */
   readonly #consumed: Map<RoleName, Amounts> = new Map();
-  /** What those had of unreserved scalars. */
+  /** Unreserved scalars in the rescinded offers. */
   readonly #freed: Amounts = new Map();
-  /** What is missing for guarantees. */
+  /** Amounts still missing to satisfy the guarantees. */
   #shortfall: Amounts = new Map();
 
   constructor(plan: QuotaPlan, changes: Changes) {
@@ -82,14 +85,14 @@ class Rescinding {
     this.offers.push({ frameworkId, offerId: id });
     this.#rescinded.add(id);
     for (const [name, gain] of this.#gains(role, resources)) addTo(this.#shortfall, name, -gain);
-    // What is shared counts once for all who hold it, so the end of one offer frees none of it for certain.
+    // A shared resource counts once for all holders, so rescinding one offer may not free it.
     for (const charge of chargesOf(role, exclusiveOf(resources))) {
       addTo(this.#consumedOf(charge.role), charge.name, -charge.millis);
     }
     for (const [name, millis] of unreserved(resources)) addTo(this.#freed, name, millis);
   }
 
-  /** Of what the changes guarantee. */
+  /** Computes the shortfall for the resources that the changes guarantee. */
   findShortfall(): void {
     const names = new Set([...this.#changes.values()].flatMap(({ guarantees }) => [...guarantees.keys()]));
     if (names.size === 0) return;
@@ -109,7 +112,10 @@ class Rescinding {
     return false;
   }
 
-  /** By how much less would be missing: not what the role, or one above it, is itself guaranteed. */
+  /**
+   * Yields how much rescinding these resources would reduce the shortfall. Amounts guaranteed to the role or an
+   * ancestor do not help.
+   */
   *#gains(role: RoleName, resources: Offer["resources"]): Generator<readonly [string, number]> {
     if (this.#shortfall.size === 0) return;
     for (const [name, millis] of unreserved(resources)) {

@@ -1,5 +1,4 @@
-// Quotas of roles: set by an operator. What is wrong with a change is told in Mesos' words without their beginning,
-// which differs from call to call.
+// Quota updates by operators. Error messages follow Mesos, without the prefix, which differs per call.
 import { formatMillis, type Quota, QuotaPlan } from "../../allocator/index.ts";
 import { compareText, type RoleName } from "../../kernel/ids.ts";
 import type { SetQuota, UpdateQuotas } from "../commands.ts";
@@ -13,7 +12,7 @@ import { offeredAmounts, rescindedForQuotas } from "./quota-rescinds.ts";
 type Amounts = ReadonlyMap<string, number>;
 type Planned = ReadonlyMap<RoleName, Quota>;
 
-/** The new quotas, and the end of the offers that stand in their way. */
+/** Sets the quotas and rescinds conflicting offers. */
 export function decideUpdateQuotas(state: ClusterState, { quotas, force }: UpdateQuotas): Decision {
   if (quotas.length === 0) return dropped();
   const unlisted = problemOfUnlisted(
@@ -83,7 +82,7 @@ function isLimitedOrGuaranteed({ allocator }: ClusterState, role: RoleName): boo
 
 function problemOfPlan(plan: QuotaPlan): string | null {
   return plan.size > QUOTAS_MAX
-    ? `Quotas of more than ${QUOTAS_MAX} roles cannot be kept (QUOTAS_MAX)`
+    ? `At most ${QUOTAS_MAX} roles can have a quota (QUOTAS_MAX)`
     : plan.problem();
 }
 
@@ -92,7 +91,7 @@ function problemOfUnlisted({ policy }: ClusterState, roles: readonly RoleName[])
   return unlisted === undefined ? null : `Unknown role '${unlisted}'`;
 }
 
-/** Offers do not count: those in the way are rescinded. */
+/** Offers do not count as consumption, because conflicting offers are rescinded. */
 function problemOfConsumption(state: ClusterState, plan: QuotaPlan, changes: Planned): string | null {
   const offered = offeredAmounts(state, new Set(changes.keys()));
   for (const [role, { limits }] of changes) {
@@ -107,7 +106,7 @@ function problemOfConsumption(state: ClusterState, plan: QuotaPlan, changes: Pla
   return null;
 }
 
-/** That more is guaranteed than the cluster has, and that of something whose guarantees this change raises. */
+/** Returns an error if the change raises a resource's total guarantees above the cluster's capacity. */
 function problemOfCapacity({ allocator }: ClusterState, plan: QuotaPlan): string | null {
   const before = new QuotaPlan(allocator, new Map()).guaranteed();
   const guaranteed = plan.guaranteed();

@@ -1,6 +1,6 @@
-// An agent has registered and said what it has: what it must be told, and what became of the tasks and executors that
-// the cluster thought it had. Each register message says all, and what was sent on an older connection does not arrive
-// after it, so what the agent does not name it does not have.
+// Reconciles a registering agent's tasks and executors with the cluster state, producing events and corrections for the
+// agent. A register message is complete, and no message from an older connection arrives after it, so anything it omits
+// is not on the agent.
 import { contains, NO_RESOURCES, type Resources, withoutExclusive } from "../../allocator/index.ts";
 import type { ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import { totalOf, totalWith } from "../agent-resources.ts";
@@ -15,25 +15,25 @@ import { leftOf } from "../usage.ts";
 import { type UndeliveredGroup, undeliveredGroups } from "./undelivered-groups.ts";
 
 export interface AgentReconciliation extends AgentCorrections {
-  /** To be applied after the agent is registered. */
+  /** Applied after the registration event. */
   readonly events: readonly Event[];
 }
 
 interface Draft {
-  /** Nothing is launched on the agent any more. */
+  /** The agent accepts no new tasks. */
   readonly isDraining: boolean;
   readonly run: TaskRef[];
   readonly kill: TaskRef[];
   readonly shutdownFrameworks: Set<FrameworkId>;
   readonly events: Event[];
-  /** Executors that a task on the agent needs, whether the agent has started them yet or not. */
+  /** Executors that the agent's tasks need, whether or not it has started them yet. */
   readonly needed: Map<FrameworkId, Map<ExecutorId, true>>;
   readonly groups: ReadonlyMap<number, UndeliveredGroup>;
 }
 
 type Reported = Map<FrameworkId, Map<TaskId, TaskStateName>>;
 
-/** @param agent null for one that is new to the cluster */
+/** @param agent null if the agent is new to the cluster */
 export function reconcileAgent(
   state: ClusterState,
   agent: Agent | null,
@@ -109,8 +109,8 @@ function reunitePresent(
 }
 
 /**
- * The same events, without the return of tasks whose resources are no longer there for them. Those of a task whose end its
- * agent has told are somebody else's by now, and an agent may say of such a task that it runs.
+ * Returns the draft's events, but kills recovered tasks whose resources are no longer free. This happens when an agent
+ * reports a task as running after it reported it terminal and the resources were reallocated.
  */
 function recoverable(
   state: ClusterState,
@@ -121,7 +121,7 @@ function recoverable(
   wall: WallMillis,
 ): readonly Event[] {
   if (!draft.events.some(({ kind }) => kind === "TaskRecovered")) return draft.events;
-  // Some of them may be applied before what the agent has now is.
+  // Some events may be applied before the agent's new resources are, so the tasks must fit both totals.
   const totals = [totalOf(agent), totalWith(agent, spec.resources) ?? NO_RESOURCES];
   let left = totals.map((total) => leftOf(total, heldAgain(state, agent, lost)) ?? NO_RESOURCES);
   const ends: Event[] = [];
@@ -142,12 +142,12 @@ function recoverable(
 
 function endOfTask(framework: Framework, task: Task, wall: WallMillis): Event {
   const name = orLost(framework, "TASK_GONE");
-  const message = "Task was told to have ended; what it used is in use by others";
+  const message = "Task was reported as terminated, and its resources are now in use by other tasks";
   const status = statusOfTask(task, { state: name, reason: "AGENT_REREGISTERED", message }, wall);
   return { kind: "TaskStatusUpdated", ...refOf(framework, task), status, latestState: name };
 }
 
-/** What is held on the agent already, and by its executors once it is back. */
+/** Yields the resources already held on the agent, and those its executors will hold once it has reregistered. */
 function* heldAgain(state: ClusterState, agent: Agent, lost: readonly ExecutorRef[]): Generator<Resources> {
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const task = taskOf(state, frameworkId, taskId);
@@ -160,7 +160,7 @@ function* heldAgain(state: ClusterState, agent: Agent, lost: readonly ExecutorRe
   }
 }
 
-/** A terminal state that the framework has been told stays: its acknowledgement ends the task. */
+/** A terminal state already sent to the framework stands; its acknowledgement completes the task. */
 function reuniteMissing(framework: Framework, task: Task, draft: Draft, wall: WallMillis): void {
   const unreachable = framework.unreachableTasks.has(task.id);
   if (!unreachable && isTerminal(sentState(task))) return;
@@ -173,7 +173,10 @@ function reuniteMissing(framework: Framework, task: Task, draft: Draft, wall: Wa
   end(framework, task, orLost(framework, "TASK_GONE"), "AGENT_REREGISTERED", message, draft, wall);
 }
 
-/** The agent never heard of the task. @param group null if it is in none */
+/**
+ * Handles a task that never reached the agent.
+ * @param group null if the task is not in a group
+ */
 function reuniteUndelivered(
   framework: Framework,
   task: Task,
@@ -226,7 +229,10 @@ function lostExecutors(agent: Agent, command: RegisterAgent, { needed }: Draft):
   return lost;
 }
 
-/** Executors of live frameworks that the cluster does not know; those of dead ones fall with their framework. */
+/**
+ * Returns the reported executors that the cluster does not know. Executors of removed frameworks are shut down with
+ * their framework.
+ */
 function strangers(
   state: ClusterState,
   agent: Agent | null,

@@ -1,6 +1,5 @@
-// Reconciliation: what the cluster knows of a framework's tasks, said without uuid and without change. It differs from
-// Mesos in one place on purpose: nothing is "recovered" here, for a new leader knows every task, so no request stays
-// without an answer.
+// Task reconciliation. It is read-only, and its status updates have no uuid. Unlike Mesos, a new leader knows every
+// task, so there is no "recovered" state and every request gets a response.
 import type { AgentId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
@@ -33,7 +32,7 @@ function allTasks(framework: Framework): Extract<Command, { kind: "reconcile" }>
   return [...framework.tasks.values()].map(({ id, agentId }) => ({ taskId: id, agentId }));
 }
 
-/** What is known of one task, also of one that is not known. */
+/** Returns the reconciliation update for one task, which may be unknown. */
 export function answer(
   state: ClusterState,
   framework: Framework,
@@ -61,14 +60,14 @@ export function answer(
   return update(framework, { id: taskId, agentId: where }, status);
 }
 
-/** The last state that was sent, not the latest that is known. */
+/** Reports the last state sent to the framework, not the latest state known. */
 function latest(framework: Framework, task: Task, wall: WallMillis): Effect {
   const message = "Reconciliation: Latest task state";
   const status = statusOfTask(task, { state: sentState(task), reason: "RECONCILIATION", message }, wall);
   return update(framework, task, status, task.statuses.at(-1));
 }
 
-/** Its agent may be about to follow it: with many tasks that takes several commands. */
+/** The agent may not be marked unreachable yet, because that takes several commands if it has many tasks. */
 function unreachable(state: ClusterState, task: Task): Unknown {
   const connection = state.agents.get(task.agentId)?.connection;
   const since = connection?.kind === "unreachable" ? connection.since : (task.statuses.at(-1)?.at ?? null);

@@ -1,6 +1,7 @@
-// A framework goes. One event ends all its tasks; of one that has very many most are ended before, in entries of their
-// own, so that no turn of any replica is long. Nothing else is decided in between. If leadership is lost there, the
-// framework is disconnected and has lost part of its tasks; agents are told to end them when they register again.
+// Framework removal. One event normally terminates all of the framework's tasks. With very many tasks, most are
+// terminated in earlier entries, so that no replica blocks its event loop; no other command runs in between. If
+// leadership is lost midway, the framework is left disconnected with some tasks terminated, and agents kill those when
+// they reregister.
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { eventsBytesAtMost } from "../codec.ts";
 import type { Context } from "../commands.ts";
@@ -25,7 +26,7 @@ export function remove(state: ClusterState, framework: Framework, cause: Cause, 
   );
 }
 
-/** Tasks that the removal of this framework ends. */
+/** Counts the tasks that removing the framework terminates. */
 export function taskCount({ tasks, unreachableTasks }: Framework): number {
   return tasks.size + unreachableTasks.size;
 }
@@ -42,7 +43,10 @@ export function removalOf(state: ClusterState, framework: Framework, cause: Caus
   ];
 }
 
-/** It hears nothing of its tasks' ends, and a leader that finds them half done waits for it no longer than usual. */
+/**
+ * Disconnects the framework, so that it gets no updates for these tasks and its normal failover timeout finishes an
+ * interrupted removal.
+ */
 function disconnection({ id, connection, spec }: Framework, now: Millis): readonly Event[] {
   if (connection.kind !== "connected") return [];
   const { streamId } = connection;
@@ -65,7 +69,7 @@ function shutdowns(state: ClusterState, framework: Framework): readonly Effect[]
     .map((agentId) => ({ to: "agent", agentId, message }));
 }
 
-/** The state of a task that has ended stays. At least one, and no more than an entry has room for. */
+/** Terminates as many tasks as fit in one entry, but at least one. A task that is already terminal keeps its state. */
 function someEnds(framework: Framework, wall: WallMillis): readonly Event[] {
   const events: Event[] = [];
   let bytes = 0;

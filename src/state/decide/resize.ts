@@ -1,5 +1,4 @@
-// GROW_VOLUME and SHRINK_VOLUME: what is wrong with one. The volume keeps its id and its data, so it is the same one
-// before and after; how an agent makes it larger or smaller is its own business.
+// Validates GROW_VOLUME and SHRINK_VOLUME. A resized volume keeps its id and data. The agent decides how to resize it.
 import { format, type Resources } from "../../allocator/index.ts";
 import { metaOf } from "../../allocator/meta.ts";
 import type { Resource } from "../../allocator/resources.ts";
@@ -9,19 +8,19 @@ export function isResize(type: Conversion["type"]): type is ResizeType {
   return type === "GROW_VOLUME" || type === "SHRINK_VOLUME";
 }
 
-/** @param source the volume as it is, and what is to be added to it */
+/** @param source the current volume, plus the disk to add */
 export function resizeFault(type: ResizeType, resources: Resources, source: Resources | null): string | null {
   const volume = (source ?? []).find(isVolume);
   const resized = resources.find(isVolume);
-  if (volume === undefined || resized === undefined) return "The volume is no persistent volume";
+  if (volume === undefined || resized === undefined) return "The volume is not a persistent volume";
   if (metaOf(volume.meta).shared !== undefined) {
     return `${type} of the shared persistent volume ${format([volume])} is not supported`;
   }
   const kind = metaOf(volume.meta).disk?.source?.type;
   if (kind !== undefined && kind !== "PATH") {
-    return `Persistent volume ${format([volume])} is on a disk of type ${kind}, which is used as a whole`;
+    return `Persistent volume ${format([volume])} is on a disk of type ${kind}, which cannot be resized`;
   }
-  if (sameSize(volume, resized)) return `${type} would leave ${format([volume])} as large as it is`;
+  if (sameSize(volume, resized)) return `${type} would not change the size of ${format([volume])}`;
   return null;
 }
 

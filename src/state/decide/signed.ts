@@ -1,9 +1,9 @@
-// Who asked for something stands in the events that come of it.
+// Records the requesting principal in a command's events.
 import { SIGNED_SINCE } from "../migrations/index.ts";
 import type { ClusterState } from "../model.ts";
 import type { Decision } from "./decision.ts";
 
-/** @param askedBy left out where nobody asked, or nobody knows who */
+/** @param askedBy undefined for internal commands and anonymous clients */
 export function signed({ format }: ClusterState, askedBy: string | undefined, decision: Decision): Decision {
   if (askedBy === undefined || format < SIGNED_SINCE || decision.kind === "rejected") return decision;
   const { events, next } = decision;

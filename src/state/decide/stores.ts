@@ -1,4 +1,4 @@
-// What frameworks keep in the cluster changes: all of a change or nothing, where keys have the versions that were expected.
+// Changes to frameworks' key-value stores. A change is atomic and applies only if its keys have the expected versions.
 import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
@@ -6,10 +6,10 @@ import type { ClusterState, Framework } from "../model.ts";
 import { changeIdOf, charactersOf, findStore, type Store, type StoreName, storeIdOf } from "../stores.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
-/** The format in which StoreChanged has `onBehalfOf`. */
+/** The first format in which StoreChanged has `onBehalfOf`. */
 const ON_BEHALF_SINCE = 7;
 
-/** What changes nothing answers with the newest revision. */
+/** A change without effect returns the current revision. */
 export function decideChangeStore(state: ClusterState, command: ChangeStore): Decision {
   const { store: name, changeId, frameworkId, onBehalfOf } = command;
   const done = changeId === undefined ? undefined : doneBefore(state, name, changeId);
@@ -44,11 +44,11 @@ function adoptionOf(store: Store | undefined, { store: name, adopts }: ChangeSto
 
 export function decideRemoveStore({ stores }: ClusterState, name: StoreName): Decision {
   const store = findStore(stores, name);
-  if (store === undefined) return rejected("store-unknown", `There is no store ${name.name}`);
+  if (store === undefined) return rejected("store-unknown", `Store ${name.name} not found`);
   return accepted([{ kind: "StoreRemoved", store: { owner: store.owner, name: store.name } }]);
 }
 
-/** Those that go with the framework. */
+/** Removes the stores that are tied to the framework. */
 export function storeRemovals({ stores }: ClusterState, { id }: Framework): readonly Event[] {
   const events: Event[] = [];
   for (const { owner, name, frameworkId } of stores.all.values())
@@ -60,7 +60,7 @@ function changed(events: readonly Event[], revision: number): Decision {
   return accepted(events, { kind: "store-changed", revision });
 }
 
-/** The revision that a change had which comes again. */
+/** Returns the revision of a change that was already applied, if this is a retry. */
 function doneBefore(
   { stores: { recent } }: ClusterState,
   { owner, name }: StoreName,
@@ -81,7 +81,7 @@ function conflict(store: Store | undefined, { expect }: ChangeStore): Decision |
   if (keys.length === 0) return null;
   return {
     kind: "rejected",
-    rejection: { code: "store-conflict", message: "Keys have other versions than expected", keys },
+    rejection: { code: "store-conflict", message: "The keys do not have the expected versions", keys },
   };
 }
 
@@ -94,7 +94,7 @@ function full({ stores }: ClusterState, store: Store | undefined, command: Chang
   if (store === undefined && stores.all.size >= STORES_MAX)
     return rejected(
       "store-full",
-      `There are ${STORES_MAX} stores (STORES_MAX): remove some that nobody needs`,
+      `The limit of ${STORES_MAX} stores is reached (STORES_MAX): remove unused stores`,
     );
   const { owner } = store ?? command.store;
   let kept = more;
@@ -102,8 +102,8 @@ function full({ stores }: ClusterState, store: Store | undefined, command: Chang
   if (kept <= STORE_OWNER_CHARACTERS_MAX) return null;
   return rejected(
     "store-full",
-    `This would make ${kept} characters in the stores of ${owner === "" ? "all without a name" : owner}, ` +
-      `of ${STORE_OWNER_CHARACTERS_MAX} at most (STORE_OWNER_CHARACTERS_MAX)`,
+    `The stores of ${owner === "" ? "anonymous clients" : owner} would hold ${kept} characters, ` +
+      `but the limit is ${STORE_OWNER_CHARACTERS_MAX} (STORE_OWNER_CHARACTERS_MAX)`,
   );
 }
 

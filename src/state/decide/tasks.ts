@@ -1,4 +1,4 @@
-// What frameworks and agents say of tasks that exist: kill, acknowledge, status updates, executors that exit.
+// Commands about existing tasks: kill, acknowledge, status updates and executor exits.
 
 import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context } from "../commands.ts";
@@ -14,8 +14,8 @@ import { answer } from "./reconcile.ts";
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 /**
- * Trap 7: an unknown task is answered by reconciliation, a wrong agent drops the call. The kill is kept with the task
- * and said again when its agent comes back, also after it was unreachable.
+ * As in Mesos, killing an unknown task triggers reconciliation, and a wrong agent id drops the call. The kill is stored
+ * with the task and resent when its agent reregisters, even after it was unreachable.
  */
 export function decideKill(
   state: ClusterState,
@@ -36,8 +36,8 @@ export function decideKill(
 }
 
 /**
- * Only the update that is waiting can be acknowledged; anything else is dropped. It counts also while the agent is
- * away: when the agent repeats the update it is told at once.
+ * Only the pending update can be acknowledged; other acknowledgements are dropped. If the agent is disconnected, it
+ * gets the acknowledgement when it retries the update.
  */
 export function decideAcknowledge(
   state: ClusterState,
@@ -77,7 +77,7 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
   return accepted([{ kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState }]);
 }
 
-/** Each as if it had come alone; all are decided against the state before the first. */
+/** Decides each update independently, against the state before the first. */
 export function decideUpdateStatuses(
   state: ClusterState,
   { agentId, updates }: CommandOf<"update-statuses">,
@@ -101,7 +101,7 @@ function isRepeated(task: Task, uuid: string | null): boolean {
   return uuid !== null && task.acknowledgedUuid === uuid;
 }
 
-/** So that the agent does not repeat an update for which nobody waits. */
+/** Acknowledges the update so that the agent stops retrying it. */
 function acknowledgement({
   agentId,
   frameworkId,
@@ -112,7 +112,7 @@ function acknowledgement({
   return [{ to: "agent", agentId, message: { kind: "acknowledge", frameworkId, taskId, uuid: status.uuid } }];
 }
 
-/** What becomes of its tasks the agent says itself. */
+/** The agent reports the executor's tasks separately. */
 export function decideExecutorExited(
   state: ClusterState,
   { agentId, frameworkId, executorId, waitStatus }: CommandOf<"executor-exited">,

@@ -1,4 +1,4 @@
-// Tokens by which callers of the API show who they are: given and withdrawn by operators.
+// Creates and revokes the access tokens that API clients authenticate with.
 import type { Context, CreateToken } from "../commands.ts";
 import { isExpired } from "../evolve/tokens.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../limits.ts";
@@ -13,26 +13,26 @@ export function decideCreateToken(
   { token, lifeMs }: CreateToken,
   { now, wall }: Context,
 ): Decision {
-  if (tokens.has(token.id)) return rejected("token-refused", `There is a token ${token.id} already`);
+  if (tokens.has(token.id)) return rejected("token-refused", `Token ${token.id} already exists`);
   if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return tooOld();
   const inUse = [...tokens.values()].filter((each) => !isExpired(each, now));
   if (inUse.length >= TOKENS_MAX) {
     return rejected(
       "token-refused",
-      `There are ${TOKENS_MAX} tokens (TOKENS_MAX): revoke some that nobody needs`,
+      `The limit of ${TOKENS_MAX} tokens is reached (TOKENS_MAX): revoke unused tokens`,
     );
   }
-  // Apart: a script whose commands ask many agents keeps nobody from logging in.
+  // Agent tickets are counted separately, so that a script that contacts many agents cannot block logins.
   const isTicket = token.onlyAt !== undefined;
   const own = inUse.filter(
     ({ principal, onlyAt }) => principal === token.principal && (onlyAt !== undefined) === isTicket,
   ).length;
-  // Masters of format 5 had no such bound: who came with more from there must still be able to log in.
+  // Format 5 had no per-principal limit. A principal that is over it after an upgrade must still be able to log in.
   const isRoomy = !isTicket && TOKENS_MAX - inUse.length > TOKENS_PER_PRINCIPAL_MAX;
   if (own >= TOKENS_PER_PRINCIPAL_MAX && !isRoomy) {
     const [what, help] = isTicket
-      ? ["tickets for agents", "they end within minutes"]
-      : ["tokens", "revoke some that nobody needs"];
+      ? ["agent tickets", "they expire within minutes"]
+      : ["tokens", "revoke unused tokens"];
     return rejected(
       "token-refused",
       `${token.principal} has ${own} ${what} (TOKENS_PER_PRINCIPAL_MAX): ${help}`,
@@ -43,6 +43,6 @@ export function decideCreateToken(
 }
 
 export function decideRevokeToken({ tokens }: ClusterState, tokenId: string): Decision {
-  if (!tokens.has(tokenId)) return rejected("token-unknown", `There is no token ${tokenId}`);
+  if (!tokens.has(tokenId)) return rejected("token-unknown", `Token ${tokenId} not found`);
   return accepted([{ kind: "TokenRevoked", tokenId }]);
 }

@@ -1,5 +1,4 @@
-// Task groups that were launched on an agent which, now that it registers, knows none of their tasks: each is said again as
-// a whole, or ends as a whole.
+// Finds task groups that never reached a registering agent. Each is either resent or terminated as a whole.
 import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { findExecutor, frameworkOf } from "../lookups.ts";
 import type { Agent, AgentSpec, ClusterState, Task, TaskStateName } from "../model.ts";
@@ -7,15 +6,15 @@ import type { MasterReason } from "../statuses.ts";
 import { groupsOn } from "../task-groups.ts";
 
 export interface UndeliveredGroup {
-  /** It stands for all when the group is said again. */
+  /** The task that represents the group when it is resent. */
   readonly first: TaskId;
-  /** Why it cannot be run; null if it can. */
+  /** The reason why the group cannot run, or null. */
   readonly fault: { readonly reason: MasterReason; readonly message: string } | null;
-  /** The end of one of its tasks was asked for: that is the end of all. */
+  /** One of its tasks was killed, which kills the whole group. */
   readonly isKilled: boolean;
 }
 
-/** @param spec what the agent is now */
+/** @param spec the spec that the agent is registering with */
 export function undeliveredGroups(
   state: ClusterState,
   agent: Agent,
@@ -28,7 +27,7 @@ export function undeliveredGroups(
     const isKnown = (task: Task) =>
       task.state !== "TASK_STAGING" || reported.get(task.frameworkId)?.has(task.id) === true;
     if (first?.group === undefined || tasks.some(isKnown)) continue;
-    // With very many tasks the others have been ended in an entry before.
+    // If the agent has very many tasks, an earlier entry may have terminated the rest of the group.
     const isKilled = tasks.length < first.group.size || tasks.some(({ kill }) => kill !== null);
     undelivered.set(number, { first: first.id, fault: faultOf(state, agent, first, spec), isKilled });
   }
@@ -44,7 +43,7 @@ function faultOf(
   if (takesGroups !== true) {
     return {
       reason: "AGENT_REREGISTERED",
-      message: "The agent came back in a version that runs no task groups",
+      message: "The agent reregistered with a version that does not support task groups",
     };
   }
   const framework = frameworkOf(state, frameworkId);

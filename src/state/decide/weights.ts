@@ -1,4 +1,4 @@
-// Weights of roles: set by an operator, or by the flag while none was ever set.
+// Role weights, set by an operator or, if none was ever set, by the master's flag.
 import { hasFrameworks } from "../../allocator/index.ts";
 import type { UpdateWeights } from "../commands.ts";
 import type { Event, RoleWeight } from "../events.ts";
@@ -8,17 +8,14 @@ import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
 
 /**
- * The new weights, and if a framework is in one of the roles or below it, the end of all offers: what was offered by the
- * old weights is to be shared anew.
+ * Sets the weights. If any affected role or descendant has a framework, all offers are rescinded so that resources are
+ * reallocated by the new weights.
  */
 export function decideUpdateWeights(state: ClusterState, { weights }: UpdateWeights): Decision {
   if (weights.length === 0) return dropped();
   const roles = new Set([...state.weights.keys(), ...weights.map(({ role }) => role)]);
   if (roles.size > WEIGHTS_MAX) {
-    return rejected(
-      "weights-refused",
-      `Weights of more than ${WEIGHTS_MAX} roles cannot be kept (WEIGHTS_MAX)`,
-    );
+    return rejected("weights-refused", `At most ${WEIGHTS_MAX} roles can have a weight (WEIGHTS_MAX)`);
   }
   const [unlisted] = unlistedRoles(
     state.policy,
@@ -29,7 +26,7 @@ export function decideUpdateWeights(state: ClusterState, { weights }: UpdateWeig
   return accepted([{ kind: "WeightsUpdated", weights }, ...(matters ? rescindAll(state) : [])]);
 }
 
-/** Weights that were ever set win over the flag's. */
+/** The flag's weights apply only if no weight was ever set. */
 export function initialWeights(state: ClusterState, weights: readonly RoleWeight[]): readonly Event[] {
   return state.weights.size > 0 || weights.length === 0 ? [] : [{ kind: "WeightsUpdated", weights }];
 }

@@ -1,4 +1,4 @@
-// Events of agents and of the executors on them: they come, go, and are taken out of the offers.
+// Agent and executor events: registration, removal, deactivation and draining.
 import { format } from "../../allocator/index.ts";
 import { addressText } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
@@ -72,7 +72,7 @@ export const AGENT_EVENTS = {
     evolve: agentDisconnected,
     keep: (keep, { agentId }) => keepAgent(keep, agentId),
     effects: noEffects,
-    text: (e) => `${e.agentId} until ${timeText(e.deadline)}`,
+    text: (e) => `${e.agentId}, reconnect deadline ${timeText(e.deadline)}`,
     onWallClock: (event, shown) => ({ ...event, deadline: shown(event.deadline) }),
   },
   AgentUnreachable: {
@@ -158,7 +158,7 @@ function registeredEffects(event: EventOf<"AgentRegistered">, state: ClusterStat
   return [registeredMessage(event, state), added, ...corrections(state, agentId, event.corrections)];
 }
 
-/** An agent that drains, or has drained, is told each time, for it may not have heard of it. */
+/** Includes the drain on every registration, because the agent may have missed it. */
 function registeredMessage(
   { connectionId, agentId }: EventOf<"AgentRegistered"> | AgentReregistered,
   state: ClusterState,
@@ -205,13 +205,13 @@ function corrections(state: ClusterState, agentId: AgentId, told: Corrections): 
   return messages.map((message): Effect => ({ to: "agent", agentId, message }));
 }
 
-/** Also if there never were any: the agent may have some that this cluster has forgotten. */
+/** Sent even if the list is empty, because the agent may have volumes that the cluster no longer knows. */
 export function volumesOn(state: ClusterState, agentId: AgentId): readonly Effect[] {
   const { registeredAt, volumes = [], volumesAt: asOf = 0 } = agentOf(state, agentId);
   return toAgent(state, agentId, { kind: "volumes", agentId, registeredAt, asOf, volumes });
 }
 
-/** One that does not know the word closes the connection on it. */
+/** An agent without drain support would close the connection on this message. */
 function drainOrder(state: ClusterState, agentId: AgentId, config: DrainConfig | null): readonly Effect[] {
   const { spec } = agentOf(state, agentId);
   return spec.drains === true ? toAgent(state, agentId, { kind: "drain", config }) : NO_EFFECTS;
@@ -225,7 +225,7 @@ function unreachableEffects(
   return [...failures(agentId, state), removed];
 }
 
-/** Operators are not told of one that is gone (recorded). */
+/** As recorded from Mesos, operators get no AGENT_REMOVED event for an agent that is marked gone. */
 function removedEffects(event: AgentRemoved, state: ClusterState): readonly Effect[] {
   const { agentId, cause, connectionId } = event;
   if (cause === "expired") return NO_EFFECTS;
@@ -240,7 +240,7 @@ function removedEffects(event: AgentRemoved, state: ClusterState): readonly Effe
   return effects;
 }
 
-/** Every connected framework hears of it, whether it has tasks there or not. */
+/** Notifies every connected framework, whether or not it has tasks on the agent. */
 function failures(agentId: AgentId, state: ClusterState): readonly Effect[] {
   const failure = { kind: "failure", agentId, executorId: null, waitStatus: null } as const;
   return [...state.frameworks.keys()].flatMap((frameworkId) => toFramework(state, frameworkId, failure));
@@ -258,7 +258,7 @@ export function keepAgent(keep: Keeper, agentId: AgentId): void {
   keep.allocator.agent(agentId);
 }
 
-/** Executors of the agent hold their resources no more, or again. */
+/** Call before the agent's executors release or reacquire their resources. */
 function keepExecutors(keep: Keeper, agentId: AgentId): void {
   const agent = keep.state.agents.get(agentId);
   if (agent === undefined) return;
@@ -312,8 +312,8 @@ function correctionsText({ corrections }: AgentCorrections): string {
 }
 
 function drainText({ maxGraceNanos, markGone }: DrainConfig): string {
-  const grace = maxGraceNanos === null ? "" : `, at most ${Number(maxGraceNanos) / 1e9} s for each task`;
-  return `${grace}${markGone ? ", gone afterwards" : ""}`;
+  const grace = maxGraceNanos === null ? "" : `, max grace period ${Number(maxGraceNanos) / 1e9} s`;
+  return `${grace}${markGone ? ", then mark gone" : ""}`;
 }
 
 function placeOf({ hostname: host, port }: AgentSpec): string {

@@ -1,4 +1,4 @@
-// Events of certificates: which there are, which hold no more, and which agent's id belongs to whom.
+// Certificate events: first use, revocation, and the binding of agent ids to certificates.
 import type { EventOf } from "../events.ts";
 import { agentClaimed, agentReleased, certificateRevoked, certificateSeen } from "../evolve/certificates.ts";
 import { keepAgent } from "./agents.ts";
@@ -39,5 +39,5 @@ export const CERTIFICATE_EVENTS = {
 } satisfies Partial<EventKinds>;
 
 function certificateText({ certificate }: EventOf<"CertificateSeen" | "CertificateRevoked">): string {
-  return `${certificate.id} of ${certificate.name}, role ${certificate.role}`;
+  return `${certificate.id} for ${certificate.name}, role ${certificate.role}`;
 }

@@ -1,4 +1,4 @@
-// Events of the cluster as a whole: who leads, its settings, weights and quotas of roles, tokens of callers.
+// Cluster-wide events: leadership, log format, policy, role weights, quotas and access tokens.
 import { expireFilters, formatMillis } from "../../allocator/index.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { EventOf, RoleQuota } from "../events.ts";
@@ -115,7 +115,7 @@ function keepLeaderElected(keep: Keeper): void {
   for (const agentId of keep.state.agents.keys()) keepAgent(keep, agentId);
 }
 
-/** What every framework may have follows from it. */
+/** Policy changes affect every allocator client or framework. */
 function keepPolicyChanged(keep: Keeper, { changes }: EventOf<"PolicyChanged">): void {
   if (changes.optimisticAfterMs !== undefined) {
     for (const number of keep.state.allocator.clients.keys()) keep.allocator.client(number);
@@ -125,9 +125,9 @@ function keepPolicyChanged(keep: Keeper, { changes }: EventOf<"PolicyChanged">):
 }
 
 function quotaText({ role, quota }: RoleQuota): string {
-  if (quota === null) return `${role} none`;
+  if (quota === null) return `${role} quota removed`;
   const { guarantees, limits } = quota;
-  return `${role} guaranteed ${amountsText(guarantees)}, at most ${amountsText(limits)}`;
+  return `${role} guarantees ${amountsText(guarantees)}, limits ${amountsText(limits)}`;
 }
 
 function amountsText(amounts: readonly (readonly [string, number])[]): string {

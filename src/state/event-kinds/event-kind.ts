@@ -1,4 +1,4 @@
-// What there is to say of a kind of event, all in one place: a new one is a type (events.ts) and such an entry.
+// The definition of an event kind. To add one, declare its type in events.ts and add an entry of this shape.
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { Effect } from "../effects.ts";
@@ -8,32 +8,33 @@ import type { ClusterState, TaskStatus } from "../model.ts";
 export type EventKinds = { readonly [Kind in Event["kind"]]: EventKind<EventOf<Kind>> };
 
 export type EventKind<E extends Event> = {
-  /** The format of the log in which it first appears. */
+  /** The first log format that has this event. */
   readonly since: number;
-  /** Changes the state, in draft style: the same function works on the plain state and on an Immer draft of it. */
+  /** Mutates the state. Must work on both the plain state and an Immer draft. */
   readonly evolve: (state: ClusterState, event: E, wall: WallMillis) => void;
   /**
-   * Keeps the parts that `evolve` is about to change, for a snapshot that is being written meanwhile. More may be named,
-   * never less; the head of the state needs no word. The tests carry every event of random histories out against it.
+   * Saves before-images of the parts that `evolve` will change, for a snapshot in progress. Preserving too much is
+   * safe; too little corrupts the snapshot. The state's head needs no preserving. Property tests check this for every
+   * event kind.
    */
   readonly keep: (keep: Keeper, event: E) => void;
-  /** What the leader sends, read from the state right after `evolve`. Each is harmless when repeated. */
+  /** The messages that the leader sends, derived from the state right after `evolve`. Each must be idempotent. */
   readonly effects: (event: E, state: ClusterState) => readonly Effect[];
-  /** For people, after the name of the event. */
+  /** A one-line description for users, printed after the event's name. */
   readonly text: (event: E) => string;
   /**
-   * Whom and what it is about where an operator asked for it, to be remembered for a while; left out, or undefined, for what is
-   * no order.
+   * The ids or names that an operator action affected, for the audit log. Undefined if the event is not an operator
+   * action.
    */
   readonly subjects?: (event: E) => readonly string[] | undefined;
 } & (HoldsMoment<E> extends false
   ? { readonly onWallClock?: never }
   : {
-      /** The event with its moments on the cluster's own clock as what a wall clock says then. */
+      /** Returns the event with its cluster times converted to wall-clock times. */
       readonly onWallClock: (event: E, shown: (moment: Millis) => Millis) => E;
     });
 
-/** Whether a moment on the cluster's own clock is anywhere in it. Statuses of tasks are dated by a wall clock. */
+/** True if the type contains a cluster time at any depth. Task statuses use wall-clock time. */
 type HoldsMoment<T> = T extends WallMillis | TaskStatus
   ? false
   : T extends Millis
@@ -46,8 +47,8 @@ type HoldsMoment<T> = T extends WallMillis | TaskStatus
           ? { [Key in keyof T]-?: HoldsMoment<T[Key]> }[keyof T]
           : false;
 
-/** `evolve` changes nothing, or only the head of the state, which is read when a snapshot begins. */
+/** For events that change nothing, or only the state's head, which is read when a snapshot starts. */
 export function keepNothing(): void {}
 
-/** It says only what a framework was told. */
+/** For events that only record a message sent to a framework. */
 export function changesNothing(): void {}

@@ -1,4 +1,4 @@
-// Events of frameworks: their subscriptions, and the roles in which they want offers.
+// Framework events: subscription, updates, removal, suppress and revive.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
@@ -51,7 +51,7 @@ export const FRAMEWORK_EVENTS = {
       keepDisconnected(keep, frameworkId);
     },
     effects: noEffects,
-    text: (e) => `${e.frameworkId} until ${timeText(e.deadline)}`,
+    text: (e) => `${e.frameworkId}, failover deadline ${timeText(e.deadline)}`,
     onWallClock: (event, shown) => ({ ...event, deadline: shown(event.deadline) }),
   },
   FrameworkRemoved: {
@@ -81,7 +81,7 @@ export const FRAMEWORK_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-/** The old stream ends first; after SUBSCRIBED come the updates that nobody has acknowledged. */
+/** Closes the old stream, sends SUBSCRIBED, then resends all unacknowledged updates. */
 function subscribedEffects(event: FrameworkSubscribed, state: ClusterState): readonly Effect[] {
   const framework = frameworkOf(state, event.frameworkId);
   const { streamId, replacedStreamId } = event;
@@ -109,7 +109,7 @@ function updatedEffects({ frameworkId }: FrameworkUpdated, state: ClusterState):
   return [{ to: "operators", event: { kind: "framework-updated", frameworkId, view } }];
 }
 
-/** The stream ends without an event (recorded after TEARDOWN). */
+/** The stream closes without a final event, as recorded from Mesos after TEARDOWN. */
 function removedEffects(event: FrameworkRemoved, state: ClusterState): readonly Effect[] {
   const { frameworkId, streamId, agentIds } = event;
   const effects: Effect[] = [];
@@ -144,7 +144,7 @@ export function keepDisconnected(keep: Keeper, frameworkId: FrameworkId): void {
   keepSuppression(keep, frameworkId);
 }
 
-/** What the framework asks for: on, off, or in other roles. */
+/** Call before the roles in which the framework wants offers change. */
 function keepSuppression(keep: Keeper, frameworkId: FrameworkId): void {
   const framework = keep.state.frameworks.get(frameworkId);
   if (framework !== undefined) keep.framework(framework);

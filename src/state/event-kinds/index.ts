@@ -1,4 +1,4 @@
-// Every kind of event with all that there is to say of it.
+// The registry of all event kinds.
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";

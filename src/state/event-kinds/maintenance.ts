@@ -1,4 +1,4 @@
-// Events of machines that operators take down, and of what frameworks are asked about them.
+// Maintenance and inverse offer events.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Effect, InverseOfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -45,7 +45,7 @@ export const MAINTENANCE_EVENTS = {
     evolve: inverseOffersMade,
     keep: keepNothing,
     effects: inverseOffersEffects,
-    text: (e) => e.offers.map((o) => `${o.offerId} about ${o.agentId} to ${o.frameworkId}`).join(", "),
+    text: (e) => e.offers.map((o) => `${o.offerId} for ${o.agentId} to ${o.frameworkId}`).join(", "),
   },
   InverseOffersAnswered: {
     since: 3,
@@ -68,7 +68,7 @@ export const MAINTENANCE_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-/** One message for each framework. */
+/** Sends one message per framework. */
 function inverseOffersEffects(
   { offers }: EventOf<"InverseOffersMade">,
   state: ClusterState,

@@ -1,4 +1,4 @@
-// Events of offers.
+// Offer events.
 import { format, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
@@ -79,7 +79,7 @@ export const OFFER_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-/** One message for each framework. */
+/** Sends one message per framework. */
 function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): readonly Effect[] {
   const views = new Map<FrameworkId, OfferView[]>();
   for (const offer of event.offers) {
@@ -106,7 +106,7 @@ function offersRescindedEffects(event: EventOf<"OffersRescinded">, state: Cluste
   );
 }
 
-/** @returns the offers, as far as they are known */
+/** Returns the offers that exist. */
 function keepOffers(keep: Keeper, offerIds: readonly Offer["id"][]): readonly Offer[] {
   const offers: Offer[] = [];
   for (const offerId of offerIds) {

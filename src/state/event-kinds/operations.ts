@@ -1,4 +1,4 @@
-// Events of reservations and volumes that are made and undone, and of what frameworks are told of it.
+// Events for reservations, persistent volumes and operation feedback.
 import { format } from "../../allocator/index.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Effect } from "../effects.ts";
@@ -24,7 +24,7 @@ export const OPERATION_EVENTS = {
       keep.operations();
     },
     effects: convertedEffects,
-    text: (e) => `${e.operation} on ${e.agentId}: ${format(e.consumed)} is now ${format(e.converted)}`,
+    text: (e) => `${e.operation} on ${e.agentId}: ${format(e.consumed)} converted to ${format(e.converted)}`,
     onWallClock: (event, shown) => {
       const feedback = event.by?.feedback;
       if (event.by === null || feedback === undefined) return event;
@@ -59,7 +59,7 @@ export const OPERATION_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-/** The framework is told until it acknowledges it. */
+/** Operation feedback is retried until the framework acknowledges it. */
 function convertedEffects(
   { agentId, consumed, converted, by }: EventOf<"AgentResourcesConverted">,
   state: ClusterState,

@@ -1,4 +1,4 @@
-// Who hears of an event: frameworks and agents that are connected. What others have to know they are told when they come back.
+// Addresses effects to connected frameworks and agents. Disconnected ones catch up when they reconnect.
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { AgentMessage, Effect, FrameworkEvent } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -11,7 +11,7 @@ export function noEffects(): readonly Effect[] {
   return NO_EFFECTS;
 }
 
-/** The master keeps nothing for a framework that is away. */
+/** The master does not queue events for a disconnected framework. */
 export function toFramework(
   state: ClusterState,
   frameworkId: FrameworkId,
@@ -22,7 +22,7 @@ export function toFramework(
     : NO_EFFECTS;
 }
 
-/** An agent that is away hears what matters when it registers again. */
+/** A disconnected agent gets corrections when it reregisters. */
 export function toAgent(state: ClusterState, agentId: AgentId, message: AgentMessage): readonly Effect[] {
   return isConnected(state.agents.get(agentId)) ? [{ to: "agent", agentId, message }] : NO_EFFECTS;
 }

@@ -1,4 +1,4 @@
-// Events of what frameworks keep in the cluster.
+// Key-value store events.
 import { userRequestText } from "../../kernel/user-request.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
 import type { Effect } from "../effects.ts";
@@ -8,7 +8,7 @@ import type { ClusterState } from "../model.ts";
 import { changeIdOf, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
 import type { EventKinds } from "./event-kind.ts";
 
-/** Keys that a text names; the others are counted. */
+/** The maximum number of keys listed in a description; the rest are counted. */
 const KEYS_SHOWN_MAX = 8;
 const VALUE_CHARACTERS_SHOWN_MAX = 80;
 

@@ -1,4 +1,4 @@
-// Events of tasks.
+// Task events.
 import { format, sum } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Keeper } from "../checkpoint/keeper.ts";
@@ -145,7 +145,9 @@ export function runOf(framework: Framework, task: Task): AgentMessage {
   return { kind: "run", frameworkId: framework.id, framework: framework.spec, task: wire, role };
 }
 
-/** Said again to an agent that has heard of none of the tasks. Whether the executor lives there is the agent's to know. */
+/**
+ * Resends a group to an agent that received none of its tasks. The agent knows whether the executor is already running.
+ */
 export function runGroupOf(framework: Framework, tasks: readonly Task[]): readonly AgentMessage[] {
   const [first] = tasks;
   if (first === undefined || first.executorId === null) return [];
@@ -228,7 +230,7 @@ function statusText({ state, uuid, wire }: TaskStatus): string {
   return `${state}${why}${said}${uuid === null ? " (by the master)" : ""}`;
 }
 
-/** None of a status that is encoded: whoever wants them in the text puts them there first. */
+/** Returns no fields for an encoded status. Decode it first to include them in the description. */
 function fieldsOf(wire: TaskStatus["wire"]): Opaque {
   return typeof wire === "string" || wire instanceof Uint8Array ? {} : wire;
 }

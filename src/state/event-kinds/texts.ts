@@ -1,17 +1,17 @@
-// Parts of events as people read them.
+// Formatting helpers for event descriptions.
 import type { Millis } from "../../kernel/ids.ts";
 import type { RecordedPolicy } from "../policy.ts";
 
-/** Of a list that is the value of a setting. */
+/** Longer list-valued settings are printed as a count. */
 const ITEMS_SHOWN_MAX = 16;
 
-/** Milliseconds since the epoch; the core has no calendar. */
+/** Prints raw milliseconds since the epoch, because the core has no date formatting. */
 export function timeText(millis: number): string {
   return millis >= Number.MAX_SAFE_INTEGER ? "forever" : `${millis}`;
 }
 
 export function untilText(refuseUntil: number | null): string {
-  return refuseUntil === null ? "" : `, refused until ${timeText(refuseUntil)}`;
+  return refuseUntil === null ? "" : `, filtered until ${timeText(refuseUntil)}`;
 }
 
 export function quote(message: string): string {
@@ -23,7 +23,7 @@ export function settingsText(settings: RecordedPolicy): string {
   return Object.entries(settings).map(settingText).join(", ");
 }
 
-/** As JSON, but for long lists. */
+/** Formats the value as JSON, or as a count if it is a long list. */
 function settingText([name, value]: readonly [string, unknown]): string {
   const isLong = Array.isArray(value) && value.length > ITEMS_SHOWN_MAX;
   return `${name} ${isLong ? `(${value.length} items)` : JSON.stringify(value)}`;

@@ -1,4 +1,4 @@
-// Agents in the state: registered, disconnected, unreachable, removed.
+// Applies agent events: registered, disconnected, unreachable, removed.
 import {
   addAgent,
   availableOn,
@@ -65,14 +65,14 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
   noteMachine(state, agent, plannedFor(state, agent.spec));
 }
 
-/** In another region than the leading master. An agent without a domain counts as local. */
+/** An agent is remote if its region differs from the leader's. An agent without a domain is local. */
 export function isRemote({ leader }: ClusterState, { facts }: AgentSpec): boolean {
   const region = facts?.region ?? null;
   const own = leader?.domain?.region ?? null;
   return region !== null && own !== null && region !== own;
 }
 
-/** After a change of leader, which may be one of another region. */
+/** Call after a leader change, because the new leader may be in another region. */
 export function refreshRemote(state: ClusterState): void {
   for (const { id, spec } of state.agents.values()) {
     setAgentRemote(state.allocator, id, isRemote(state, spec));
@@ -97,7 +97,7 @@ export function agentDisconnected(
   disconnectAgent(state, agentOf(state, event.agentId), wall, event.deadline);
 }
 
-/** Its offers have been removed before. */
+/** The agent's offers must already be removed. */
 export function disconnectAgent(state: ClusterState, agent: Agent, wall: WallMillis, deadline: Millis): void {
   const { connection } = agent;
   const since = connection.kind === "disconnected" ? connection.since : wall;
@@ -123,7 +123,7 @@ export function agentResourcesConverted(
 ): void {
   const { agentId, consumed, converted } = event;
   const agent = agentOf(state, agentId);
-  assert(contains(availableOn(state.allocator, agentId), consumed), "what is converted is not free", {
+  assert(contains(availableOn(state.allocator, agentId), consumed), "the resources to convert are not free", {
     agentId,
   });
   const conversions = conversionsAfter(agent.conversions, consumed, converted);
@@ -151,7 +151,7 @@ function forget(state: ClusterState, agent: Agent, tasks: number, executors: num
   }
 }
 
-/** Offers and live tasks have ended before; what is left is history. */
+/** Earlier events have removed the agent's offers and terminated its running tasks. */
 export function agentRemoved(state: ClusterState, event: EventOf<"AgentRemoved">, wall: WallMillis): void {
   const agent = agentOf(state, event.agentId);
   assert(agent.offers.size === 0, "an agent with offers is removed", { agentId: agent.id });

@@ -1,4 +1,4 @@
-// Whether agents are offered, as operators say, and what they plan for machines.
+// Applies agent deactivation, draining and machine maintenance events.
 import { setAgentActive } from "../../allocator/index.ts";
 import { assert, present } from "../../kernel/assert.ts";
 import type { AgentId, WallMillis } from "../../kernel/ids.ts";
@@ -8,7 +8,7 @@ import { machineKey } from "../machines.ts";
 import type { Agent, ClusterState, Deactivation, Machine } from "../model.ts";
 import { noteMachines } from "./inverse-offers.ts";
 
-/** The allocator may offer it: it is there, and no operator has taken it out. */
+/** An agent can be offered if it is connected and not deactivated. */
 export function isOfferable(agent: Agent): boolean {
   return isConnected(agent) && agent.deactivation === undefined;
 }
@@ -35,7 +35,7 @@ export function agentDrainStarted(
 export function agentDrained(state: ClusterState, { agentId }: EventOf<"AgentDrained">): void {
   const agent = agentOf(state, agentId);
   const { deactivation } = agent;
-  const drain = present(deactivation?.drain ?? undefined, "an agent is drained that was not draining");
+  const drain = present(deactivation?.drain ?? undefined, "AgentDrained for an agent that is not draining");
   assert(agent.tasks.size === 0, "an agent with tasks is drained", { agentId });
   agent.deactivation = { since: deactivation?.since ?? drain.since, drain: { ...drain, state: "drained" } };
   state.draining.delete(agentId);
@@ -78,7 +78,11 @@ export function maintenanceStarted(
 ): void {
   for (const id of event.machines) {
     const key = machineKey(id);
-    const machine = present(machines.get(key), "a machine goes down that is not in the schedule", { key });
+    const machine = present(
+      machines.get(key),
+      "MaintenanceStarted for a machine that is not in the schedule",
+      { key },
+    );
     machines.set(key, { ...machine, mode: "down" });
   }
 }

@@ -1,5 +1,5 @@
-// Certificates become known and are revoked; ids of agents become somebody's. A certificate ends by the wall clock, which may
-// be wrong for a while: so one that has ended is forgotten only to make room.
+// Applies certificate events. Certificates expire by wall-clock time, which may be temporarily wrong, so expired ones
+// are removed only to make room.
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import { CERTIFICATE_REVOKED_MS, CERTIFICATES_MAX, CERTIFICATES_REVOKED_MAX } from "../limits.ts";
@@ -7,7 +7,7 @@ import { agentOf } from "../lookups.ts";
 import type { CertificateFacts, ClusterState } from "../model.ts";
 import { keepNewest } from "../pairs.ts";
 
-/** To look for those that have ended takes a look at each: it is taken once for so many new ones. */
+/** Removing expired certificates scans them all, so it runs only once per this many certificates. */
 const LOOK_EVERY = 1_000;
 
 export function certificateSeen(
@@ -31,14 +31,14 @@ export function certificateRevoked(
   revoked.set(certificate.id, { ...certificate, revokedAt: wall });
 }
 
-/** @param certificates at least one */
+/** @param certificates must not be empty */
 export function firstToEnd(certificates: ReadonlyMap<string, CertificateFacts>): CertificateFacts {
   return [...certificates.values()].reduce((first, each) =>
     each.expiresAt < first.expiresAt ? each : first,
   );
 }
 
-/** So long ago that no machine takes it any more. */
+/** Returns true if the certificate expired so long ago that no machine accepts it. */
 export function hasEnded({ expiresAt }: CertificateFacts, wall: WallMillis): boolean {
   return expiresAt + CERTIFICATE_REVOKED_MS <= wall;
 }

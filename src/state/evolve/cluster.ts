@@ -1,4 +1,4 @@
-// What becomes of the cluster as a whole: who leads it, its settings, the format of its log.
+// Applies cluster-wide events: bootstrap, leader election, policy, log format and digests.
 import { keepWaiting } from "../../allocator/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
@@ -12,11 +12,11 @@ import { disconnect, refreshTerms } from "./frameworks.ts";
 import { dropAllAsked } from "./inverse-offers.ts";
 
 export function clusterFounded(state: ClusterState, event: EventOf<"ClusterFounded">): void {
-  assert(state.clusterId === null, "a cluster is founded twice", { clusterId: event.clusterId });
+  assert(state.clusterId === null, "the cluster is bootstrapped twice", { clusterId: event.clusterId });
   state.clusterId = event.clusterId;
 }
 
-/** Nobody is connected to a new leader. Frameworks, tasks, filters and suppression stay as they are. */
+/** A new leader has no connections. Frameworks, tasks, filters and suppressed roles are retained. */
 export function leaderElected(state: ClusterState, event: LeaderElected, wall: WallMillis): void {
   const { memberId, term, domain } = event;
   state.leader = { memberId, term, electedAt: wall, ...(domain === undefined ? {} : { domain }) };
@@ -43,7 +43,7 @@ export function policyChanged(state: ClusterState, { changes }: EventOf<"PolicyC
 }
 
 export function formatRaised(state: ClusterState, { format }: EventOf<"FormatRaised">): void {
-  assert(format > state.format, "the format of the log falls", { format, before: state.format });
+  assert(format > state.format, "the log format must increase", { format, before: state.format });
   state.format = format;
 }
 

@@ -1,4 +1,4 @@
-// Custom executors in the state: they hold resources of their own from the first task's launch to their exit.
+// Tracks custom executors, which hold their own resources from their first task's launch until they exit.
 import { allocateTo, recover } from "../../allocator/index.ts";
 import type { AgentId, ExecutorId } from "../../kernel/ids.ts";
 import type { ExecutorExited, TaskLaunched } from "../events.ts";
@@ -41,12 +41,12 @@ export function removeExecutor(
   if (agent !== undefined) deletePair(agent.executors, framework.id, executorId);
 }
 
-/** Its agent is unreachable: the executor may come back, what it held is free. */
+/** Frees the executors' resources when the agent becomes unreachable. The executors may return. */
 export function releaseExecutors(state: ClusterState, agent: Agent): void {
   for (const [framework, executor] of executorsOn(state, agent)) letGo(state, framework, executor);
 }
 
-/** Its agent came back. */
+/** Reallocates the executors' resources when the agent reregisters. */
 export function holdExecutors(state: ClusterState, agent: Agent): void {
   for (const [framework, executor] of executorsOn(state, agent)) {
     if (executor.holdsResources) continue;

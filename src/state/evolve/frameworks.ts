@@ -1,4 +1,4 @@
-// Frameworks in the state: subscribed, suppressed, disconnected, completed.
+// Applies framework events: subscribed, suppressed, disconnected, removed.
 import {
   addFramework,
   beginWaiting as beginWaitingIn,
@@ -32,7 +32,7 @@ export function frameworkSubscribed(state: ClusterState, event: FrameworkSubscri
   beginWaiting(state, event.frameworkId);
 }
 
-/** Filters stay but for those in roles that it has left. */
+/** Retains filters, except in the roles that the framework left. */
 export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): void {
   const framework = frameworkOf(state, event.frameworkId);
   framework.spec = event.spec;
@@ -52,7 +52,10 @@ export function frameworkDisconnected(
   disconnect(state, framework, wall, event.deadline);
 }
 
-/** Without its offers, and without new ones. Filters stay, for the leader may have changed and nothing else. */
+/**
+ * Removes the framework's offers and deactivates it. Filters are retained, because the cause may be just a leader
+ * change.
+ */
 export function disconnect(
   state: ClusterState,
   framework: Framework,
@@ -68,7 +71,7 @@ export function disconnect(
   setFrameworkActive(state.allocator, framework.id, false);
 }
 
-/** Its tasks end as killed without a word to anyone. */
+/** The framework's tasks become TASK_KILLED without a status update being sent. */
 export function frameworkRemoved(state: ClusterState, event: FrameworkRemoved, wall: WallMillis): void {
   const framework = frameworkOf(state, event.frameworkId);
   removeOffers(state, framework.offers.keys());
@@ -110,7 +113,7 @@ export function frameworkRevived(state: ClusterState, event: EventOf<"FrameworkR
   beginWaiting(state, framework.id);
 }
 
-/** Those of its clients that have begun to compete. */
+/** Starts the wait timers of the framework's clients that now want offers. */
 function beginWaiting(state: ClusterState, frameworkId: FrameworkId): void {
   if (state.policy.optimisticAfterMs !== null) beginWaitingIn(state.allocator, frameworkId, state.time);
 }
@@ -135,7 +138,7 @@ function addNew(state: ClusterState, event: FrameworkSubscribed, wall: WallMilli
   setFrameworkActive(state.allocator, event.frameworkId, true);
 }
 
-/** The offers of the former stream are discarded, not rescinded. */
+/** The previous stream's offers are discarded, not rescinded. */
 function subscribeAgain(
   state: ClusterState,
   framework: Framework,
@@ -155,7 +158,7 @@ function subscribeAgain(
   setFrameworkActive(state.allocator, framework.id, true);
 }
 
-/** Equal ones stay the same object: what was worked out for them need not be worked out again. */
+/** Keeps the existing object if the constraints are equal, so that cached results stay valid. */
 function constrain(framework: Framework, constraints: OfferConstraints | undefined): void {
   if (constraints === undefined) delete framework.offerConstraints;
   else if (JSON.stringify(framework.offerConstraints) !== JSON.stringify(constraints)) {
@@ -163,14 +166,14 @@ function constrain(framework: Framework, constraints: OfferConstraints | undefin
   }
 }
 
-/** After a change of the policy that they follow from. */
+/** Call after a policy change that affects framework capabilities. */
 export function refreshTerms(state: ClusterState): void {
   for (const framework of state.frameworks.values()) {
     updateFramework(state.allocator, framework.id, termsOf(state, framework));
   }
 }
 
-/** Where GPUs are not withheld, every framework counts as one that is capable of them. */
+/** If GPU filtering is off, every framework counts as GPU-capable. */
 function termsOf(
   { policy }: ClusterState,
   { spec, suppressedRoles }: Pick<FrameworkSubscribed, "spec" | "suppressedRoles">,

@@ -1,5 +1,5 @@
-// What frameworks are asked about agents whose machines are to be down, and what they answer. It binds nobody:
-// operators look at it. `inverse` has an entry for every agent on a machine of the schedule.
+// Tracks inverse offers and the frameworks' responses, which are advisory information for operators.
+// `maintenance.inverse` has an entry for every agent on a scheduled machine.
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import { agentsOn, machineKey, machineOf, plannedFor } from "../machines.ts";
@@ -30,7 +30,7 @@ export function inverseOffersRescinded(
   for (const { frameworkId, agentId } of offers) change(state, agentId, frameworkId, { offerId: null });
 }
 
-/** The agent is there, or there on another machine. */
+/** Call when an agent registers, possibly on another machine. */
 export function noteMachine(
   { maintenance }: ClusterState,
   { id }: Agent,
@@ -40,7 +40,10 @@ export function noteMachine(
   else if (!maintenance.inverse.has(id)) maintenance.inverse.set(id, new Map());
 }
 
-/** After a change of the schedule: answers hold for the time that was asked about. @param before the machines of old */
+/**
+ * Call after a schedule change. An agent's responses are retained only if its unavailability is unchanged.
+ * @param before the previously scheduled machines
+ */
 export function noteMachines(state: ClusterState, before: ReadonlyMap<string, Machine>): void {
   const { inverse, machines } = state.maintenance;
   const asked: typeof inverse = new Map();
@@ -53,7 +56,7 @@ export function noteMachines(state: ClusterState, before: ReadonlyMap<string, Ma
   state.maintenance.inverse = asked;
 }
 
-/** The framework's stream is gone: what it was asked there is asked anew on the next. */
+/** Drops the framework's outstanding inverse offers when its stream closes. They are sent again on the next stream. */
 export function dropAsked({ maintenance }: ClusterState, frameworkId: FrameworkId): void {
   for (const asked of maintenance.inverse.values()) {
     const known = asked.get(frameworkId);
@@ -65,7 +68,7 @@ export function forgetAnswers({ maintenance }: ClusterState, frameworkId: Framew
   for (const asked of maintenance.inverse.values()) asked.delete(frameworkId);
 }
 
-/** After a REVIVE the framework is asked again, however long it did not want to be. */
+/** REVIVE clears the framework's inverse offer filters. */
 export function askAnew({ maintenance }: ClusterState, frameworkId: FrameworkId): void {
   for (const asked of maintenance.inverse.values()) {
     const known = asked.get(frameworkId);

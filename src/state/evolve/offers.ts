@@ -1,5 +1,4 @@
-// Offers in the state: made, and gone again in one way or another. What is offered counts as allocated, unless the offer is
-// optimistic.
+// Applies offer events. Offered resources count as allocated unless the offer is optimistic.
 import { addFilter, allocateTo, recover, waitAnew } from "../../allocator/index.ts";
 import { present } from "../../kernel/assert.ts";
 import type { OfferId } from "../../kernel/ids.ts";
@@ -50,7 +49,7 @@ export function removeOffers(state: ClusterState, offerIds: Iterable<OfferId>): 
 }
 
 function removeOffer(state: ClusterState, offerId: OfferId): Offer {
-  const offer = present(state.offers.get(offerId), "event of an unknown offer", { offerId });
+  const offer = present(state.offers.get(offerId), "event for an unknown offer", { offerId });
   state.offers.delete(offerId);
   frameworkOf(state, offer.frameworkId).offers.delete(offerId);
   agentOf(state, offer.agentId).offers.delete(offerId);

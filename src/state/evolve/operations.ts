@@ -1,4 +1,4 @@
-// Operations that are done and whose framework has not acknowledged it.
+// Tracks finished operations until their framework acknowledges them.
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { AgentResourcesConverted, EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";
@@ -27,7 +27,7 @@ export function operationsTold(state: ClusterState, { operations }: EventOf<"Ope
   }
 }
 
-/** Nobody is left who could acknowledge them, or what they changed is no more. */
+/** Removes the pending operations of a removed framework or agent. */
 export function forgetOperations(
   state: ClusterState,
   of: { readonly frameworkId: FrameworkId } | { readonly agentId: AgentId },

@@ -1,11 +1,10 @@
-// What operators asked for, as the state remembers it for a while. What follows from an order by itself, such as the end of
-// offers, is none.
+// The audit log of recent operator actions. Side effects of an action, such as rescinded offers, are not recorded.
 import { EVENT_KINDS } from "../event-kinds/index.ts";
 import type { Event } from "../events.ts";
 import { ORDER_SUBJECTS_MAX, ORDERS_KEPT_MAX } from "../limits.ts";
 import type { ClusterState, Order } from "../model.ts";
 
-/** Undefined for what nobody orders as such. */
+/** Returns undefined if the event is not an operator action. */
 export function orderedAbout(event: Event): readonly string[] | undefined {
   const subjectsOf = EVENT_KINDS[event.kind].subjects as
     | ((event: Event) => readonly string[] | undefined)

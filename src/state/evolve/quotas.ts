@@ -1,4 +1,4 @@
-// Quotas in the state: they are the allocator's.
+// Applies quota updates. Quotas are stored in the allocator.
 import { setQuota } from "../../allocator/index.ts";
 import type { EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";

@@ -1,5 +1,5 @@
-// Stores of frameworks as events leave them. Who watches a store is told of its changes out of those that are remembered; where
-// one is no longer what it was, those before are forgotten, so that everybody looks again.
+// Applies key-value store events. Watchers catch up from the list of recent changes. Removing or transferring a store
+// invalidates all earlier changes, so that watchers reload.
 import type { EventOf } from "../events.ts";
 import { STORE_CHANGES_KEPT_CHARACTERS_MAX, STORE_CHANGES_KEPT_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
@@ -46,7 +46,7 @@ function newStore({ all }: Stores, { owner, name }: StoreName): Store {
   const store: Store = { owner, name, entries: new Map(), characters: 0 };
   const id = storeIdOf(store);
   all.set(id, store);
-  // A draft gives another object than it took.
+  // An Immer draft returns a proxy, not the object that was inserted.
   return all.get(id) ?? store;
 }
 

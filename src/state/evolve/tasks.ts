@@ -1,4 +1,4 @@
-// The life of a task in the state: launched, updated, acknowledged, unreachable and back, completed.
+// Applies task events: launched, updated, acknowledged, unreachable, recovered, completed.
 import { allocateTo, recover } from "../../allocator/index.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
@@ -15,7 +15,7 @@ export function taskGroupLaunched(state: ClusterState, event: TaskGroupLaunched,
   for (const launch of launchesOf(event)) taskLaunched(state, launch, wall, group);
 }
 
-/** @param group of which it is one */
+/** @param group the task's group, if any */
 export function taskLaunched(
   state: ClusterState,
   event: TaskLaunched,
@@ -81,14 +81,14 @@ export function taskKillRequested(state: ClusterState, event: EventOf<"TaskKillR
   taskOf(state, event.frameworkId, event.taskId).kill = { policy: event.policy };
 }
 
-/** The task's resources are free again, if they are not yet. */
+/** Frees the task's resources. Idempotent. */
 export function release(state: ClusterState, framework: Framework, task: Task): void {
   if (!task.holdsResources) return;
   task.holdsResources = false;
   recover(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
-/** The task is history: neither its agent nor its framework will say anything of it that matters. */
+/** Moves the task to the framework's completed tasks. Later updates and acknowledgements are ignored. */
 export function complete(state: ClusterState, framework: Framework, task: Task): void {
   release(state, framework, task);
   framework.tasks.delete(task.id);
@@ -101,7 +101,7 @@ export function complete(state: ClusterState, framework: Framework, task: Task):
   if (framework.completedTasks.length > COMPLETED_TASKS_MAX) framework.completedTasks.shift();
 }
 
-/** Adds to what the framework has been told: a state that repeats takes the place of the one before. */
+/** Appends to the task's status history. A repeated state replaces the previous status. */
 export function tell(task: Task, status: TaskStatus): void {
   const history = withoutData(status);
   const { statuses } = task;

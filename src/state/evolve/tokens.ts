@@ -1,4 +1,4 @@
-// Tokens of callers come and go.
+// Applies access token events.
 import type { Millis } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import type { AccessToken, ClusterState } from "../model.ts";
@@ -13,7 +13,7 @@ export function tokenRevoked(state: ClusterState, { tokenId }: EventOf<"TokenRev
   state.tokens.delete(tokenId);
 }
 
-/** @param now on the cluster's clock */
+/** @param now cluster time */
 export function isExpired({ expiry }: AccessToken, now: Millis): boolean {
   return expiry !== null && expiry <= now;
 }

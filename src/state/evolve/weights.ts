@@ -1,4 +1,4 @@
-// Weights in the state: all that were ever set, and in the allocator those that matter.
+// Applies weight updates to the state, which retains every weight ever set, and to the allocator.
 import { setWeight } from "../../allocator/index.ts";
 import type { EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";

@@ -65,7 +65,7 @@ test("an agent without a domain is not admitted where one is required, and goes 
     () => stranger?.stderr() ?? "",
   );
   expect(stranger.child.exitCode).toBeNull();
-  expect(stranger.stderr()).toContain("has no domain, and the masters require one");
+  expect(stranger.stderr()).toContain("has no domain, but the masters require one");
   const state = (await getJson(`http://${cluster.apis[0]}/state`)) as {
     readonly domain: unknown;
     readonly slaves: readonly { readonly domain: unknown }[];

@@ -113,7 +113,7 @@ describe("reservations", () => {
     expect(await next()).toMatchObject({
       operation_id: { value: "c" },
       state: "OPERATION_ERROR",
-      message: "Resource cpus(reservations: [(DYNAMIC,dev)]):0.5 is no persistent volume",
+      message: "Resource cpus(reservations: [(DYNAMIC,dev)]):0.5 is not a persistent volume",
     });
     const listed = async (): Promise<readonly Json[]> => {
       const { text } = await call(fixture.port, "/api/v1", { type: "GET_OPERATIONS" });

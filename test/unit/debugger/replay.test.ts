@@ -77,7 +77,7 @@ describe("describeEvent", () => {
       'FrameworkSubscribed c-0000 "test" in dev',
       "AgentRegistered c-S0 host:5051 cpus:2; mem:4096",
       "OffersMade c-O0 of c-S0 to c-0000 (dev)",
-      "OffersAccepted c-0000: c-O0, unused cpus:1.7; mem:4032, refused until 1005000",
+      "OffersAccepted c-0000: c-O0, unused cpus:1.7; mem:4032, filtered until 1005000",
       "TaskLaunched t1 of c-0000 on c-S0 with cpus:0.1; mem:32",
       "TaskLaunched t2 of c-0000 on c-S0 with cpus:0.1; mem:32, starts executor e1 with cpus:0.1",
     ]);

@@ -1,4 +1,5 @@
-// ACCEPT and DECLINE: offers, launches, what is wrong with them, and filters. Texts and states are the recorded ones.
+// ACCEPT and DECLINE: offers, launches, validation errors and filters. Messages and states match those recorded from
+// Mesos.
 import { describe, expect, it } from "vitest";
 import { asId, type OfferId } from "../../../src/kernel/ids.ts";
 import { REFUSE_MS_MAX } from "../../../src/state/limits.ts";
@@ -12,7 +13,7 @@ function ready(parts = {}) {
 }
 
 describe("an offer", () => {
-  it("is of one agent and role, with what the framework must know", () => {
+  it("covers one agent and role and includes the agent's details", () => {
     const cluster = new Cluster();
     const frameworkId = cluster.subscribe();
     const agentId = cluster.agent();
@@ -32,14 +33,14 @@ describe("an offer", () => {
     ]);
   });
 
-  it("shows the framework's executors on the agent", () => {
+  it("lists the framework's executors on the agent", () => {
     const { cluster, offer } = ready();
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { executor: customExecutor("e1") })]);
     const [event] = told(cluster.do({ kind: "allocate" }));
     expect(event).toMatchObject({ offers: [{ executorIds: ["e1"] }] });
   });
 
-  it("is rescinded when it is too old", () => {
+  it("is rescinded after the offer timeout", () => {
     const { cluster, offer } = ready();
     cluster.wait(5_000);
     cluster.setPolicy({ offerTimeoutMs: 5_000 });
@@ -50,7 +51,7 @@ describe("an offer", () => {
 });
 
 describe("LAUNCH", () => {
-  it("sends the task to its agent and keeps it as STAGING without an update", () => {
+  it("sends the task to its agent and records it as STAGING without an update", () => {
     const { cluster, frameworkId, offer } = ready();
     const effects = cluster.accept([offer], [taskSpec("t1", offer.agentId)]);
     expect(told(effects)).toEqual([]);
@@ -74,7 +75,7 @@ describe("LAUNCH", () => {
     });
   });
 
-  it("takes the offer's resources, the rest is offered again", () => {
+  it("consumes the task's resources and offers the rest again", () => {
     const { cluster, offer } = ready();
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { cpus: 0.5 })]);
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.5, mem: 4064 }));
@@ -92,7 +93,7 @@ describe("LAUNCH", () => {
 
   it.each([
     [
-      "too much (launch-too-much)",
+      "with too many resources (launch-too-much)",
       { cpus: 64 },
       "Total resources cpus(allocated: dev):64; mem(allocated: dev):32 required by task and its executor is more than available cpus(allocated: dev):2; mem(allocated: dev):4096",
     ],
@@ -117,7 +118,7 @@ describe("LAUNCH", () => {
       { agentId: asId<never>("other-agent") },
       "Task uses invalid agent other-agent while agent c-S0 is expected",
     ],
-  ])("refuses a task %s with TASK_ERROR and goes on with the next", (_name, parts, message) => {
+  ])("rejects a task %s with TASK_ERROR and continues with the next", (_name, parts, message) => {
     const { cluster, frameworkId, offer } = ready();
     const tasks = [taskSpec("bad", offer.agentId, parts), taskSpec("good", offer.agentId)];
     const effects = cluster.accept([offer], tasks);
@@ -135,7 +136,7 @@ describe("LAUNCH", () => {
     expect([...cluster.framework(frameworkId).tasks.keys()]).toEqual(["good"]);
   });
 
-  it("refuses all tasks of the operation for one with a malformed resource", () => {
+  it("rejects all tasks of the operation if one has a malformed resource", () => {
     const { cluster, offer } = ready();
     const bad = taskSpec("bad", offer.agentId, { invalid: "negative", poisonsOperation: true });
     const effects = cluster.acceptWith(
@@ -152,7 +153,7 @@ describe("LAUNCH", () => {
     expect(sent(effects)).toMatchObject([{ kind: "run", task: { name: "next" } }]);
   });
 
-  it("refuses an id that a live or unreachable task has, not one of a completed task", () => {
+  it("rejects the id of a live or unreachable task but allows that of a completed one", () => {
     const { cluster, frameworkId, agentId, offer } = ready();
     const twice = cluster.accept([offer], [taskSpec("t1", agentId), taskSpec("t1", agentId)]);
     expect(wires(twice)).toMatchObject([{ state: "TASK_ERROR", message: "Task has duplicate ID: t1" }]);
@@ -167,14 +168,14 @@ describe("LAUNCH", () => {
     expect(wires(unreachable)).toMatchObject([{ message: "Task has duplicate ID: t1" }]);
   });
 
-  it("refuses tasks of a LAUNCH with an id", () => {
+  it("rejects the tasks of a LAUNCH that has an operation id", () => {
     const { cluster, offer } = ready();
     const tasks = [taskSpec("t1", offer.agentId)];
     const effects = cluster.acceptWith([offer], [{ kind: "launch", operationId: "op", tasks }]);
     expect(wires(effects)).toMatchObject([{ state: "TASK_ERROR", reason: "REASON_TASK_INVALID" }]);
   });
 
-  it("refuses operations that are not there yet as invalid; silently without an id", () => {
+  it("rejects unsupported operations, silently if they have no id", () => {
     const { cluster, offer } = ready();
     const effects = cluster.acceptWith(
       [offer],
@@ -235,7 +236,7 @@ describe("a custom executor", () => {
     expect(wires(effects)).toMatchObject([{ state: "TASK_ERROR" }]);
   });
 
-  it("must be described as the one of that id that lives (launch-executor-info-mismatch)", () => {
+  it("must match the running executor with the same id (launch-executor-info-mismatch)", () => {
     const { cluster, agentId, offer } = ready();
     const tasks = [
       taskSpec("t1", agentId, { executor: customExecutor("e1") }),
@@ -250,7 +251,7 @@ describe("a custom executor", () => {
 });
 
 describe("ACCEPT with an invalid offer", () => {
-  it("drops the tasks: TASK_DROPPED (launch-bad-offer), TASK_LOST for frameworks that know no partitions", () => {
+  it("drops the tasks with TASK_DROPPED (launch-bad-offer), or TASK_LOST if the framework is not partition-aware", () => {
     for (const [capabilities, state] of [
       [["MULTI_ROLE", "PARTITION_AWARE"], "TASK_DROPPED"],
       [["MULTI_ROLE"], "TASK_LOST"],
@@ -268,7 +269,7 @@ describe("ACCEPT with an invalid offer", () => {
     }
   });
 
-  it("discards the valid ones too, without RESCIND or filter", () => {
+  it("also discards the valid offers, without a RESCIND or a filter", () => {
     const { cluster, frameworkId, agentId, offer } = ready();
     const effects = cluster.accept(
       [offer, { id: asId("none"), frameworkId }],
@@ -282,7 +283,7 @@ describe("ACCEPT with an invalid offer", () => {
 
   it.each([
     ["a duplicate", (id: OfferId) => [id, id], /Duplicate offer c-O0/],
-    ["none at all", () => [], /No offers specified/],
+    ["an empty list", () => [], /No offers specified/],
   ])("%s is invalid", (_name, pick, message) => {
     const { cluster, frameworkId, agentId, offer } = ready();
     const effects = cluster.do({
@@ -305,7 +306,7 @@ describe("ACCEPT with an invalid offer", () => {
     expect(cluster.framework(frameworkId).offers.size).toBe(0);
   });
 
-  it("another framework's offer is invalid and stays where it is", () => {
+  it("another framework's offer is invalid and stays outstanding", () => {
     const { cluster, agentId, offer } = ready();
     const thief = cluster.subscribe();
     const effects = cluster.accept([{ id: offer.id, frameworkId: thief }], [taskSpec("t1", agentId)]);
@@ -340,7 +341,7 @@ describe("filters", () => {
       "LAUNCH without tasks",
       (c: Cluster, o: { id: OfferId; frameworkId: never }) => c.accept([o], [], 5_000),
     ],
-  ])("%s refuses the offer for that long", (_name, refuse) => {
+  ])("%s filters the offer for the requested duration", (_name, refuse) => {
     const { cluster, offer } = ready();
     refuse(cluster, offer as never);
     cluster.wait(4_999);
@@ -349,7 +350,7 @@ describe("filters", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("refuse the unused part of an ACCEPT, and what it contains", () => {
+  it("cover the unused part of an ACCEPT and any subset of it", () => {
     const { cluster, frameworkId, agentId, offer } = ready();
     cluster.accept([offer], [taskSpec("t1", agentId)], 5_000);
     expect(cluster.allocate()).toEqual([]);
@@ -357,7 +358,7 @@ describe("filters", () => {
     expect(cluster.offer().resources).toEqual(offer.resources);
   });
 
-  it("0 installs none; a short one lasts an allocation interval; a long one a year at most", () => {
+  it("are skipped for 0 and otherwise clamped to between an allocation interval and a year", () => {
     const { cluster, offer } = ready();
     const refusal = (refuseMs: number) =>
       cluster.try({
@@ -373,7 +374,7 @@ describe("filters", () => {
     expect(refusal(1e15)).toMatchObject([{ refuseUntil: cluster.now + REFUSE_MS_MAX }]);
   });
 
-  it("leave unknown offers in a DECLINE alone", () => {
+  it("are not added for unknown offers in a DECLINE", () => {
     const { cluster, frameworkId, offer } = ready();
     expect(
       cluster.try({ kind: "decline", frameworkId, offerIds: [asId("none")], refuseMs: 1 }).events,
@@ -382,7 +383,7 @@ describe("filters", () => {
     expect(cluster.state.offers.size).toBe(0);
   });
 
-  it("that have ended leave the state", () => {
+  it("are removed from the state when they expire", () => {
     const { cluster, offer } = ready();
     cluster.decline(offer.frameworkId, [offer.id], 5_000);
     cluster.wait(5_000);

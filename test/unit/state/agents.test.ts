@@ -1,4 +1,4 @@
-// Agents that register, are silent, come back or go, and what frameworks hear of it.
+// Agent registration, disconnection, reregistration and removal, and the events that frameworks receive.
 import { describe, expect, it } from "vitest";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { UNREACHABLE_AGENT_MS_MAX } from "../../../src/state/limits.ts";
@@ -35,7 +35,7 @@ function unreachable(capabilities?: readonly FrameworkCapability[]) {
 type Reported = [FrameworkId, string, TaskStateName];
 
 describe("an agent that registers", () => {
-  it("gets an id in Mesos' form on its own connection", () => {
+  it("receives a Mesos-style id on its connection", () => {
     const cluster = new Cluster();
     const { agentId, effects } = cluster.register();
     expect(agentId).toBe("c-S0");
@@ -46,7 +46,7 @@ describe("an agent that registers", () => {
     expect(cluster.register().agentId).toBe("c-S1");
   });
 
-  it("is accepted under an id that this cluster never saw, and told to kill what the cluster does not know", () => {
+  it("is accepted with an unknown id and instructed to kill unknown tasks", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const { agentId, effects } = cluster.register(
@@ -67,7 +67,7 @@ describe("an agent that registers", () => {
     ]);
   });
 
-  it("twice has its older connection closed, whose end then means nothing", () => {
+  it("twice has its older connection closed, and that close is ignored", () => {
     const { cluster, id, agentId } = running();
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(effects.slice(0, 2)).toMatchObject([
@@ -105,19 +105,19 @@ describe("an agent of another cluster", () => {
       executors: [],
     }).decision;
 
-  it("is not taken while tasks of it run, which would be killed", () => {
+  it("is rejected while it runs tasks that would be killed", () => {
     expect(register(new Cluster(), "TASK_RUNNING")).toMatchObject({
       rejection: { code: "agent-not-admitted", message: expect.stringContaining("another cluster") },
     });
   });
 
-  it("is taken when they have ended", () => {
+  it("is admitted once its tasks have terminated", () => {
     expect(register(new Cluster(), "TASK_FAILED")).not.toHaveProperty("rejection");
   });
 });
 
-describe("an agent that comes back in time", () => {
-  it("with other attributes is offered again to those who refused it, otherwise not", () => {
+describe("an agent that reregisters in time", () => {
+  it("has its filters cleared only if its attributes changed", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const { agentId } = cluster.register();
@@ -128,7 +128,7 @@ describe("an agent that comes back in time", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("is sent again what it never heard of", () => {
+  it("is resent the tasks that it never received", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const agentId = cluster.agent();
@@ -142,7 +142,7 @@ describe("an agent that comes back in time", () => {
   it.each([
     [["MULTI_ROLE", "PARTITION_AWARE"], "TASK_GONE"],
     [["MULTI_ROLE"], "TASK_LOST"],
-  ] as const)("without a task that ran: frameworks with %j are told %s", (capabilities, state) => {
+  ] as const)("without a running task: frameworks with %j receive %s", (capabilities, state) => {
     const { cluster, id, agentId } = running(capabilities);
     cluster.loseAgent(agentId);
     const { effects } = cluster.register(undefined, [], agentId);
@@ -150,7 +150,7 @@ describe("an agent that comes back in time", () => {
     expect(cluster.framework(id).completedTasks).toMatchObject([{ id: "t1", holdsResources: false }]);
   });
 
-  it("without a task whose end the framework has been told: that stays as it is", () => {
+  it("without a task whose terminal status was already sent: the task is unchanged", () => {
     const { cluster, id, agentId } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
     cluster.loseAgent(agentId);
@@ -159,7 +159,7 @@ describe("an agent that comes back in time", () => {
     expect(cluster.framework(id).completedTasks).toMatchObject([{ state: "TASK_FINISHED" }]);
   });
 
-  it("without an executor: its resources are free at once", () => {
+  it("without an executor: the executor's resources are freed immediately", () => {
     const { cluster, id, agentId } = running();
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
@@ -170,7 +170,7 @@ describe("an agent that comes back in time", () => {
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.9, mem: 4064 }));
   });
 
-  it("keeps the executor of a task that is sent again", () => {
+  it("retains the executor of a resent task", () => {
     const { cluster, id, agentId } = running();
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
@@ -182,7 +182,7 @@ describe("an agent that comes back in time", () => {
 });
 
 describe("an agent that disconnects", () => {
-  it("has its offers rescinded and is not offered; its tasks go on, also without checkpointing", () => {
+  it("has its offers rescinded and gets no new ones; its tasks keep running, even without checkpointing", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.loseAgent(agentId);
@@ -192,11 +192,11 @@ describe("an agent that disconnects", () => {
   });
 });
 
-describe("an agent that stays away", () => {
+describe("an agent that stays disconnected", () => {
   it.each([
     [["MULTI_ROLE", "PARTITION_AWARE"], "TASK_UNREACHABLE"],
     [["MULTI_ROLE"], "TASK_LOST"],
-  ] as const)("is unreachable: frameworks with %j are told %s, then FAILURE", (capabilities, state) => {
+  ] as const)("becomes unreachable: frameworks with %j receive %s, then FAILURE", (capabilities, state) => {
     const { cluster, id, agentId, effects } = unreachable(capabilities);
     expect(told(effects, id)).toMatchObject([
       {
@@ -234,7 +234,7 @@ describe("an agent that stays away", () => {
     expect(cluster.state.agents.get(agentId)?.connection.kind).toBe("disconnected");
   });
 
-  it("is forgotten in the end, its tasks with it", () => {
+  it("is eventually removed with its tasks", () => {
     const { cluster, id, agentId } = unreachable();
     cluster.wait(UNREACHABLE_AGENT_MS_MAX);
     expect(told(cluster.do({ kind: "expire" }))).toEqual([]);
@@ -250,9 +250,9 @@ describe("an agent that stays away", () => {
   });
 });
 
-describe("an unreachable agent that comes back", () => {
+describe("an unreachable agent that reregisters", () => {
   it.each([[["MULTI_ROLE", "PARTITION_AWARE"]], [["MULTI_ROLE"]]] as const)(
-    "brings its tasks back to life for frameworks with %j; they hold resources again",
+    "recovers its tasks for frameworks with %j, and they hold resources again",
     (capabilities) => {
       const { cluster, id, agentId } = unreachable(capabilities);
       const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
@@ -264,7 +264,7 @@ describe("an unreachable agent that comes back", () => {
     },
   );
 
-  it("brings the rest of a finished task's updates", () => {
+  it("delivers the remaining updates of a finished task", () => {
     const { cluster, id, agentId } = unreachable();
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_FINISHED"]], agentId);
     expect(toldStates(effects)).toEqual(["TASK_FINISHED"]);
@@ -273,7 +273,7 @@ describe("an unreachable agent that comes back", () => {
     expect(cluster.framework(id).tasks.size).toBe(0);
   });
 
-  it("with a task whose end it has told, as running again: both it and who has its resources cannot be there", () => {
+  it("cannot revive a task that it reported terminal if the resources were reallocated", () => {
     const { cluster, id, agentId } = running();
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { cpus: 1.5 })]);
     cluster.status(id, "t2", "TASK_FAILED");
@@ -289,7 +289,7 @@ describe("an unreachable agent that comes back", () => {
     expect(sent(effects)).toContainEqual({ kind: "kill", frameworkId: id, taskId: "t3", policy: null });
   });
 
-  it("with more than before although tasks have ended there since others took what they used", () => {
+  it("may have grown, although tasks terminated and their resources were reallocated", () => {
     const { cluster, id, agentId } = running();
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { cpus: 1.5 })]);
     cluster.status(id, "t2", "TASK_RUNNING", "TASK_FINISHED");
@@ -306,13 +306,13 @@ describe("an unreachable agent that comes back", () => {
     expect(toldStates(effects)).toEqual(["TASK_RUNNING", "TASK_FINISHED", "TASK_RUNNING"]);
   });
 
-  it("without a task: TASK_GONE, and the task is history", () => {
+  it("without a task: the task completes with TASK_GONE", () => {
     const { cluster, id, agentId } = unreachable();
     expect(toldStates(cluster.register(undefined, [], agentId).effects)).toEqual(["TASK_GONE"]);
     expect(cluster.framework(id).unreachableTasks.size).toBe(0);
   });
 
-  it("brings its executors back, which hold resources again", () => {
+  it("recovers its executors, which hold resources again", () => {
     const { cluster, id, agentId } = running();
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
@@ -334,7 +334,7 @@ describe("an unreachable agent that comes back", () => {
 });
 
 describe("an agent that unregisters (stream-agent-unregisters)", () => {
-  it("loses its tasks, also for frameworks that know partitions: UPDATE, RESCIND, FAILURE", () => {
+  it("loses its tasks, even for partition-aware frameworks: UPDATE, RESCIND, FAILURE", () => {
     const { cluster, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "unregister-agent", agentId });
@@ -357,7 +357,7 @@ describe("an agent that unregisters (stream-agent-unregisters)", () => {
     ]);
   });
 
-  it("must not come back under its id, and nobody knows its tasks", () => {
+  it("cannot register with its id again, and its tasks are unknown", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "unregister-agent", agentId });
     const again = {

@@ -1,4 +1,4 @@
-// Agents that an operator takes out of the offers, drains or marks as gone.
+// Deactivating, draining and marking agents gone.
 import { describe, expect, it } from "vitest";
 import { whyText } from "../../../src/host/why-text.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
@@ -24,7 +24,7 @@ function draining(config: DrainConfig = GRACE, capabilities?: readonly Framework
   return { ...parts, effects };
 }
 
-/** Its last task ends and the framework acknowledges that. */
+/** Finishes the agent's last task and acknowledges the update. */
 function finish(cluster: Cluster, id: ReturnType<Cluster["subscribe"]>): void {
   cluster.acknowledge(id, "t1", cluster.status(id, "t1", "TASK_KILLED").uuid);
 }
@@ -34,7 +34,7 @@ function deactivationOf({ state }: Cluster, agentId: ReturnType<Cluster["agent"]
 }
 
 describe("DEACTIVATE_AGENT", () => {
-  it("rescinds what is offered of the agent, and nothing is offered of it until it is active again", () => {
+  it("rescinds the agent's offers and makes no new ones until it is reactivated", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "deactivate-agent", agentId });
@@ -44,13 +44,13 @@ describe("DEACTIVATE_AGENT", () => {
     expect(cluster.allocate().map((each) => each.agentId)).toEqual([agentId]);
   });
 
-  it("leaves tasks alone, and says nothing to the agent", () => {
+  it("does not affect tasks or notify the agent", () => {
     const { cluster, id, agentId } = running();
     expect(sent(cluster.do({ kind: "deactivate-agent", agentId }))).toEqual([]);
     expect(cluster.task(id, "t1").kill).toBeNull();
   });
 
-  it("holds across changes of leader, registrations, and while the agent is unreachable", () => {
+  it("persists across leader changes, reregistration and unreachability", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "deactivate-agent", agentId });
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asId<never>("2") });
@@ -66,7 +66,7 @@ describe("DEACTIVATE_AGENT", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("is refused for an unknown agent, and nothing for one that is deactivated", () => {
+  it("is rejected for an unknown agent and is a no-op for a deactivated one", () => {
     const { cluster, agentId } = running();
     const unknown = cluster.try({ kind: "deactivate-agent", agentId: asId("nope") }).decision;
     expect(unknown).toMatchObject({ rejection: { code: "agent-unknown", message: "Unknown agent" } });
@@ -76,7 +76,7 @@ describe("DEACTIVATE_AGENT", () => {
 });
 
 describe("REACTIVATE_AGENT", () => {
-  it("is refused for an agent that is active or unknown, and for one that drains", () => {
+  it("is rejected for an active, unknown or draining agent", () => {
     const { cluster, agentId } = running();
     for (const which of [agentId, asId<typeof agentId>("nope")]) {
       const { decision } = cluster.try({ kind: "reactivate-agent", agentId: which });
@@ -87,7 +87,7 @@ describe("REACTIVATE_AGENT", () => {
     expect(decision).toMatchObject({ rejection: { message: "Agent is still in the DRAINING state" } });
   });
 
-  it("leaves an agent that is away without offers until it is there", () => {
+  it("does not offer a disconnected agent until it reconnects", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "deactivate-agent", agentId });
     cluster.loseAgent(agentId);
@@ -97,7 +97,7 @@ describe("REACTIVATE_AGENT", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("tells the agent that it drains no more", () => {
+  it("notifies the agent that the drain has ended", () => {
     const { cluster, id, agentId } = draining();
     finish(cluster, id);
     cluster.do({ kind: "expire" });
@@ -107,7 +107,7 @@ describe("REACTIVATE_AGENT", () => {
 });
 
 describe("DRAIN_AGENT", () => {
-  it("rescinds the offers and tells the agent, once; the end of its tasks is the agent's to tell", () => {
+  it("rescinds the offers and notifies the agent once; the agent reports the task terminations", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "drain-agent", agentId, config: GRACE });
@@ -121,7 +121,7 @@ describe("DRAIN_AGENT", () => {
     });
   });
 
-  it("is done when the end of the last task is acknowledged, not before", () => {
+  it("finishes only when the last terminal update is acknowledged", () => {
     const { cluster, id, agentId } = draining();
     const { uuid } = cluster.status(id, "t1", "TASK_KILLED");
     cluster.do({ kind: "expire" });
@@ -132,14 +132,14 @@ describe("DRAIN_AGENT", () => {
     expect(cluster.allocate()).toEqual([]);
   });
 
-  it("is done at once for an agent without tasks", () => {
+  it("finishes immediately for an agent without tasks", () => {
     const cluster = new Cluster();
     const agentId = cluster.agent();
     cluster.do({ kind: "drain-agent", agentId, config: GRACE });
     expect(deactivationOf(cluster, agentId)?.drain?.state).toBe("drained");
   });
 
-  it("is said again to an agent that comes back, however it was away", () => {
+  it("is resent to an agent that reregisters, whether it was disconnected or unreachable", () => {
     const { cluster, id, agentId } = draining();
     cluster.loseAgent(agentId);
     const back = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
@@ -156,7 +156,7 @@ describe("DRAIN_AGENT", () => {
     );
   });
 
-  it("launches nothing on it that it has not heard of: the task is dropped", () => {
+  it("drops tasks that the agent had not received", () => {
     const { cluster, id, agentId } = running();
     cluster.launch("t2");
     cluster.loseAgent(agentId);
@@ -167,7 +167,7 @@ describe("DRAIN_AGENT", () => {
     expect(sent(effects)).toEqual([]);
   });
 
-  it("takes the place of an earlier one, also of one that is done", () => {
+  it("replaces an earlier drain, even a finished one", () => {
     const { cluster, id, agentId } = draining();
     cluster.wait(10);
     const shorter = { maxGraceNanos: 0n, markGone: false };
@@ -180,7 +180,7 @@ describe("DRAIN_AGENT", () => {
     expect(again.events.map(({ kind }) => kind)).toEqual(["AgentDrainStarted", "AgentDrained"]);
   });
 
-  it("is refused for an unknown agent, and for one that does not know the word", () => {
+  it("is rejected for an unknown agent and for an agent without drain support", () => {
     const cluster = new Cluster();
     const { drains: _drains, ...spec } = agentSpec();
     const registered = cluster.try({
@@ -198,7 +198,7 @@ describe("DRAIN_AGENT", () => {
     expect(unknown).toMatchObject({ rejection: { code: "agent-unknown", message: "Unknown agent" } });
   });
 
-  it("ends with an agent that is gone, if it was asked for so", () => {
+  it("marks the agent gone at the end if requested", () => {
     const { cluster, id, agentId } = draining({ ...GRACE, markGone: true });
     cluster.acknowledge(id, "t1", cluster.status(id, "t1", "TASK_GONE_BY_OPERATOR").uuid);
     const effects = cluster.do({ kind: "expire" });
@@ -212,7 +212,7 @@ describe("DRAIN_AGENT", () => {
     expect(cluster.state.goneAgents.get(agentId)?.cause).toBe("gone");
   });
 
-  it("waits for an agent that is unreachable: it may have more than is known", () => {
+  it("waits for an unreachable agent, which may have unknown tasks", () => {
     const { cluster, id, agentId } = draining();
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
@@ -235,7 +235,7 @@ describe("DRAIN_AGENT", () => {
 });
 
 describe("MARK_AGENT_GONE", () => {
-  it("tells tasks, rescinds, tells the failure, shuts the agent down; it must not come back", () => {
+  it("sends task updates, rescinds and FAILURE, then shuts the agent down for good", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "mark-agent-gone", agentId });
@@ -261,14 +261,14 @@ describe("MARK_AGENT_GONE", () => {
     expect(decision).toMatchObject({ rejection: { code: "agent-gone" } });
   });
 
-  it("is TASK_LOST for frameworks that do not know partitions", () => {
+  it("sends TASK_LOST to frameworks that are not partition-aware", () => {
     const { cluster, agentId } = running(["MULTI_ROLE"]);
     expect(wires(cluster.do({ kind: "mark-agent-gone", agentId }))).toMatchObject([
       { state: "TASK_LOST", reason: "REASON_AGENT_REMOVED" },
     ]);
   });
 
-  it("ends tasks of an agent that is unreachable, too", () => {
+  it("also terminates the tasks of an unreachable agent", () => {
     const { cluster, id, agentId } = running();
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
@@ -278,7 +278,7 @@ describe("MARK_AGENT_GONE", () => {
     expect(cluster.framework(id).unreachableTasks.size).toBe(0);
   });
 
-  it("is nothing for one that is gone, and is refused for an unknown one", () => {
+  it("is a no-op for a gone agent and is rejected for an unknown one", () => {
     const { cluster, agentId } = running();
     cluster.do({ kind: "mark-agent-gone", agentId });
     expect(cluster.try({ kind: "mark-agent-gone", agentId }).events).toEqual([]);
@@ -289,7 +289,7 @@ describe("MARK_AGENT_GONE", () => {
   });
 });
 
-it("why says who keeps an agent out and since when, when its machine is planned to be down, and which machines are", () => {
+it("why reports excluded agents and since when, scheduled maintenance, and down machines", () => {
   const { cluster, id, agentId } = running();
   const about = () => why(cluster.state, asMillis(cluster.now), { frameworkId: id })?.agents[0];
   expect(about()).toMatchObject({ keptOut: null, unavailableFrom: null });

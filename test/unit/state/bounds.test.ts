@@ -1,4 +1,4 @@
-// What a cluster decides by itself fits into an entry of the log, however large the cluster is: the rest comes later.
+// Every decision fits in one log entry regardless of cluster size. The remaining work follows in later entries.
 import { expect, test } from "vitest";
 import {
   type AgentId,
@@ -53,7 +53,7 @@ test("agents with many tasks become unreachable in several commands", () => {
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(3 * perAgent);
 });
 
-/** An agent that is silent for too long, with more tasks than one command makes unreachable. */
+/** A timed-out agent with more tasks than one command can mark unreachable. */
 function silentAgent(tasks: number) {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe({ capabilities: ["PARTITION_AWARE"], failoverTimeoutMs: 1e9 });
@@ -71,7 +71,7 @@ function silentAgent(tasks: number) {
   return { cluster, frameworkId, agentId, ids };
 }
 
-test("an agent with more tasks than one command has room for becomes unreachable after the last of them", () => {
+test("an agent with too many tasks for one command becomes unreachable after its last task", () => {
   const { cluster, frameworkId, agentId } = silentAgent(EXPIRY_EVENTS_MAX + 10);
   const { connection } = cluster.state.agents.get(agentId) ?? {};
   expect(connection?.kind).toBe("disconnected");
@@ -82,7 +82,7 @@ test("an agent with more tasks than one command has room for becomes unreachable
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(EXPIRY_EVENTS_MAX + 10);
 });
 
-test("a reconciliation of many tasks is answered in parts, which say nothing of what has gone meanwhile", () => {
+test("a large reconciliation is split into parts that skip tasks removed in the meantime", () => {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe({ failoverTimeoutMs: 1e9 });
   const agentId = cluster.agent(scalars({ cpus: 10_000, mem: 1e7 }));
@@ -101,7 +101,7 @@ test("a reconciliation of many tasks is answered in parts, which say nothing of 
   expect(cluster.do({ kind: "reconcile", frameworkId, tasks: named })).toHaveLength(tasks.length);
 });
 
-test("an agent that comes back while its tasks are being made unreachable has them all again", () => {
+test("an agent that reregisters while its tasks are being marked unreachable recovers them all", () => {
   const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
   cluster.register(
     scalars({ cpus: 10_000, mem: 1e7 }),
@@ -113,7 +113,7 @@ test("an agent that comes back while its tasks are being made unreachable has th
   expect(cluster.try({ kind: "expire" }).events).toEqual([]);
 });
 
-test("nobody reserves meanwhile what such tasks will hold again when their agent comes back", () => {
+test("the resources of partly unreachable tasks cannot be reserved before their agent returns", () => {
   const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
   const resources = scalars({ cpus: 10_000, mem: 1e7 });
   const meta = JSON.stringify({ name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] });
@@ -140,7 +140,7 @@ test("nobody reserves meanwhile what such tasks will hold again when their agent
   expect(cluster.framework(frameworkId).tasks.size).toBe(tasks);
 });
 
-test("offers of agents whose resources take much to say are made in several cycles", () => {
+test("offers with large resource descriptions are spread over several cycles", () => {
   const cluster = new Cluster();
   cluster.subscribe();
   const ranges = Array.from({ length: 2_000 }, (_, i) => ({ begin: 2 * i, end: 2 * i }));
@@ -161,7 +161,7 @@ test("offers of agents whose resources take much to say are made in several cycl
   expect(offered).toBe(agents);
 });
 
-/** A framework with so many tasks on one agent, some of them unreachable with another one. */
+/** A framework with many tasks on one agent and some unreachable tasks on another. */
 function crowded(tasks: number, parts: Parameters<Cluster["subscribe"]>[0] = {}) {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe(parts);
@@ -203,7 +203,7 @@ test("a framework with very many tasks is torn down in several entries, the last
     expect(events.filter(({ kind }) => kind === "FrameworkRemoved")).toMatchObject([{ frameworkId, cause }]);
     expect(cluster.state.frameworks.has(frameworkId)).toBe(false);
     expect(new Set(completedTasks.map(({ state }) => state))).toEqual(new Set(["TASK_KILLED"]));
-    // Its stream ends, and it hears nothing more.
+    // Its stream closes, and it receives nothing more.
     expect(effects.filter(({ to }) => to === "stream")).toHaveLength(cause === "teardown" ? 1 : 0);
     expect(effects.filter(({ to }) => to === "framework")).toEqual([]);
     const told = effects.filter((effect) => effect.to === "agent");
@@ -212,7 +212,7 @@ test("a framework with very many tasks is torn down in several entries, the last
   }
 });
 
-test("the state of a task that has ended stays when its framework is removed in several entries", () => {
+test("a terminal task keeps its state when its framework is removed over several entries", () => {
   const { cluster, frameworkId } = crowded(TASKS_AT_ONCE_MAX + 5);
   cluster.update(frameworkId, "t0-0", statusOf("TASK_FINISHED", "u1", 1));
   const { completedTasks } = cluster.framework(frameworkId);
@@ -222,7 +222,7 @@ test("the state of a task that has ended stays when its framework is removed in 
   expect(completedTasks.length).toBeGreaterThan(0);
 });
 
-test("a framework whose tasks ended with large statuses is removed in entries that have room for them", () => {
+test("removing a framework with large terminal statuses respects the entry size limit", () => {
   const { cluster, frameworkId } = crowded(TASKS_AT_ONCE_MAX + 5, { failoverTimeoutMs: 1e6 });
   cluster.loseFramework(frameworkId);
   for (let i = 0; i < 500; i++) {
@@ -254,7 +254,7 @@ test("an agent with very many tasks unregisters in several entries", () => {
   expect(updates).toHaveLength(2 * TASKS_AT_ONCE_MAX + 5);
 });
 
-test("an agent that was unreachable comes back with very many tasks in several entries", () => {
+test("an unreachable agent with very many tasks reregisters over several entries", () => {
   const tasks = 2 * TASKS_AT_ONCE_MAX + 5;
   const { cluster, frameworkId, agentId } = crowded(tasks, { failoverTimeoutMs: 1e9 });
   cluster.loseAgent(agentId);
@@ -277,7 +277,7 @@ test("an agent that was unreachable comes back with very many tasks in several e
   expect(effects.filter((effect) => effect.to === "connection")).toHaveLength(1);
 });
 
-test("what a lost leader has left half done of an agent's return is done again or undone", () => {
+test("a reregistration interrupted by a leader change is repeated or undone", () => {
   const tasks = TASKS_AT_ONCE_MAX + 5;
   const { cluster, frameworkId, agentId } = crowded(tasks, { failoverTimeoutMs: 1e9 });
   cluster.loseAgent(agentId);
@@ -302,7 +302,7 @@ test("what a lost leader has left half done of an agent's return is done again o
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(tasks + 10);
 });
 
-test("an unreachable agent with very many tasks is forgotten in several commands, silently", () => {
+test("an unreachable agent with very many tasks is removed silently over several commands", () => {
   const tasks = 2 * EXPIRY_EVENTS_MAX + 10;
   const { cluster, frameworkId, agentId } = silentAgent(tasks);
   for (let i = 0; i < 3; i++) cluster.do({ kind: "expire" });
@@ -319,7 +319,7 @@ test("an unreachable agent with very many tasks is forgotten in several commands
   expect(cluster.try({ kind: "expire" }).events).toEqual([]);
 });
 
-test("an agent that comes back while it is being forgotten, under another leader, has what is left and kills the rest", () => {
+test("an agent that reregisters with a new leader during its removal keeps the remaining tasks and kills the rest", () => {
   const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
   cluster.do({ kind: "expire" });
   cluster.wait(UNREACHABLE_AGENT_MS_MAX);
@@ -337,7 +337,7 @@ test("an agent that comes back while it is being forgotten, under another leader
   expect(cluster.try({ kind: "expire" }).events).toEqual([]);
 });
 
-/** The agent says that each of its tasks has ended; nobody acknowledges it. */
+/** Reports every task as terminal without acknowledging the updates. */
 function endAll(cluster: Cluster, frameworkId: FrameworkId, agentId: AgentId, tasks: number): void {
   const updates = Array.from({ length: tasks }, (_, n) => ({
     frameworkId,
@@ -348,7 +348,7 @@ function endAll(cluster: Cluster, frameworkId: FrameworkId, agentId: AgentId, ta
   cluster.do({ kind: "update-statuses", agentId, updates });
 }
 
-test("an agent that unregisters with very many ends unacknowledged is removed in several entries", () => {
+test("an agent that unregisters with very many unacknowledged terminal updates is removed over several entries", () => {
   const tasks = 2 * TASKS_AT_ONCE_MAX + 5;
   const { cluster, frameworkId, agentId } = crowded(tasks);
   endAll(cluster, frameworkId, agentId, tasks);
@@ -366,8 +366,8 @@ function taskOf(message: AgentMessage): string {
   return "taskId" in message ? message.taskId : "";
 }
 
-/** What the agent is told, in order. */
-/** But for what it hears of its volumes. */
+/** Returns the messages sent to the agent, in order. */
+/** Volume messages are excluded. */
 function toldTo(agentId: string, effects: readonly Effect[]): readonly string[] {
   return effects.flatMap((effect) =>
     effect.to === "agent" && effect.agentId === agentId && effect.message.kind !== "volumes"
@@ -376,7 +376,7 @@ function toldTo(agentId: string, effects: readonly Effect[]): readonly string[] 
   );
 }
 
-test("an agent new to the cluster is told in several entries what to kill, all of it after it is registered", () => {
+test("a new agent receives its kills over several entries, all after its registration", () => {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe();
   const count = 2 * TASKS_AT_ONCE_MAX + 5;
@@ -395,7 +395,7 @@ test("an agent new to the cluster is told in several entries what to kill, all o
   expect(effects.findIndex(({ to }) => to === "connection")).toBe(0);
 });
 
-test("corrections with ids as long as they may be fit into their entries", () => {
+test("corrections with maximum-length ids fit in their entries", () => {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe();
   const from = cluster.log.length;
@@ -423,7 +423,7 @@ function manyExecutors(count: number) {
   return { cluster, frameworkId, agentId, ids, resources };
 }
 
-test("an agent that comes back without its very many executors loses them in several entries", () => {
+test("an agent that reregisters without its very many executors loses them over several entries", () => {
   const count = TASKS_AT_ONCE_MAX + 5;
   const { cluster, frameworkId, agentId, ids, resources } = manyExecutors(count);
   const updates = ids.map((id) => ({
@@ -443,7 +443,7 @@ test("an agent that comes back without its very many executors loses them in sev
   expect(cluster.framework(frameworkId).tasks.size).toBe(0);
 });
 
-test("what a lost leader has left unsaid to an agent is said when it registers with the next", () => {
+test("corrections interrupted by a leader change are sent when the agent registers with the next leader", () => {
   const count = TASKS_AT_ONCE_MAX + 5;
   const { cluster, frameworkId, agentId, ids, resources } = manyExecutors(count);
   const command = {
@@ -458,7 +458,7 @@ test("what a lost leader has left unsaid to an agent is said when it registers w
   expect(half.next).toMatchObject({ kind: "correct-agent", agentId });
   expect(toldTo(agentId, half.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
-  // A part that comes too late changes nothing.
+  // A late follow-up changes nothing.
   if (half.next === undefined) throw new Error("there is more");
   expect(cluster.try(half.next).events).toEqual([]);
   const again = cluster.try({ ...command, connectionId: "whole" });

@@ -1,4 +1,4 @@
-// Whose an agent's id is, and which certificates hold no more.
+// Binding agent ids to certificates, and certificate revocation.
 import { expect, test } from "vitest";
 import { type AgentId, asWallMillis } from "../../../src/kernel/ids.ts";
 import { CERTIFICATE_REVOKED_MS, CERTIFICATES_REVOKED_MAX } from "../../../src/state/limits.ts";
@@ -16,12 +16,12 @@ function come(cluster: Cluster, agentId: AgentId | null, holder: string | null) 
   return cluster.tryRegister(undefined, [], agentId, [], null, null, holder);
 }
 
-/** What is wrong, or null. */
+/** Returns the rejection, or null. */
 function refusalOf({ decision }: ReturnType<typeof come>): string | null {
   return decision.kind === "rejected" ? decision.rejection.message : null;
 }
 
-test("an agent's id belongs to the certificate that it came with first, until an operator releases it", () => {
+test("an agent id is bound to its first certificate until an operator releases it", () => {
   const cluster = clusterOfThisFormat();
   const { agentId } = cluster.register(undefined, [], null, [], null, null, "agent:a1");
   for (const other of ["agent:a2", null]) {
@@ -36,7 +36,7 @@ test("an agent's id belongs to the certificate that it came with first, until an
   expect(refusalOf(come(cluster, agentId, "agent:a1"))).toContain("agent:a2");
 });
 
-test("an agent that came without a certificate, or before the masters knew them, is the first one's that has one", () => {
+test("an unbound agent id is claimed by the first certificate that registers with it", () => {
   const cluster = new Cluster();
   const { agentId } = cluster.register(undefined, [], null, [], null, null, "agent:a1");
   expect(refusalOf(come(cluster, agentId, "agent:a2"))).toBeNull();
@@ -46,7 +46,7 @@ test("an agent that came without a certificate, or before the masters knew them,
   expect(refusalOf(come(cluster, agentId, "agent:a2"))).not.toBeNull();
 });
 
-test("a revoked certificate stays so, also after a wall clock that was far ahead", () => {
+test("a certificate stays revoked after the wall clock jumps far ahead", () => {
   const cluster = clusterOfThisFormat();
   const certificate = (id: string, lifeMs: number) => ({
     ...{ id, name: "kim", role: "admin" },
@@ -69,7 +69,7 @@ test("a revoked certificate stays so, also after a wall clock that was far ahead
   expect([...cluster.state.revokedCertificates.keys()]).toEqual(["lost", "another"]);
 });
 
-test("one revoked certificate too many takes the place of the one that ended first, once its day of grace is over", () => {
+test("at the limit, a revocation evicts the earliest-expiring certificate once its grace day has passed", () => {
   const cluster = clusterOfThisFormat();
   const revoked = cluster.state.revokedCertificates;
   const certificate = (id: string, lifeMs: number) => ({
@@ -93,7 +93,7 @@ test("one revoked certificate too many takes the place of the one that ended fir
   ]);
 });
 
-test("of many certificates those that have ended are forgotten after as many new ones at the latest", () => {
+test("expired certificates are pruned as new ones are recorded", () => {
   const cluster = clusterOfThisFormat();
   const note = (count: number, name: string, lifeMs: number) => {
     const expiresAt = asWallMillis(cluster.now + lifeMs);

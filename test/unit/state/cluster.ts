@@ -1,4 +1,4 @@
-// A small cluster for tests: commands in, effects out, every invariant checked on the way. It also keeps the log.
+// A small test cluster that turns commands into effects, checks every invariant and records the log.
 import type { Resources } from "../../../src/allocator/index.ts";
 import type { EncodedMessage } from "../../../src/kernel/encoded.ts";
 import {
@@ -80,7 +80,7 @@ export function agentSpec(
   return { hostname, port: 5051, resources, attributes: {}, version: "1", ...can, wire: { hostname } };
 }
 
-/** Of an agent of that region. */
+/** Returns the attributes of an agent in the region. */
 export function factsIn(region: string): NonNullable<AgentSpec["facts"]> {
   return { hostname: "host", region, zone: `${region}-1`, attributes: [] };
 }
@@ -114,7 +114,7 @@ export function customExecutor(id: string, cpus = 0.1, name = "golden"): NonNull
   return { executorId: asId(id), resources: scalars({ cpus }), wire: { executor_id: { value: id }, name } };
 }
 
-/** The tasks are without executors. */
+/** The tasks have no executor. */
 export function launchGroup(
   tasks: readonly TaskSpec[],
   executor = customExecutor("pod"),
@@ -136,10 +136,10 @@ export function launchGroup(
 export class Cluster {
   state: ClusterState = createClusterState();
   now = 1_000_000;
-  /** Of the cluster's own clock; there is room for it in the log from format 4 on. */
+  /** The wall clock's offset from cluster time. Logged since format 4. */
   wallAhead = 0;
   readonly log: Entry[] = [];
-  /** Called between decision and evolution. */
+  /** Called between `decide` and `evolve`. */
   onDecide: (decideAgain: () => Decision, first: Decision) => void = () => undefined;
   private streams = 0;
   private connections = 0;
@@ -154,7 +154,7 @@ export class Cluster {
     return { now: asMillis(this.now), wall, newClusterId: asId("c"), settings: { ...settings, ...over } };
   }
 
-  /** Decides and applies; gives the effects in order. Fails the test if the command is rejected. */
+  /** Decides and applies the command and returns its effects in order. Fails the test if it is rejected. */
   do(command: Command, over: Partial<Settings> = {}): readonly Effect[] {
     const { decision, effects } = this.try(command, over);
     if (decision.kind === "rejected") throw new Error(`rejected: ${decision.rejection.message}`);
@@ -175,7 +175,7 @@ export class Cluster {
     };
   }
 
-  /** One entry of what may take several. */
+  /** Runs one entry of a command that may take several. */
   part(
     command: Command,
     over: Partial<Settings> = {},
@@ -205,7 +205,7 @@ export class Cluster {
     this.now += ms;
   }
 
-  /** The log as another replica reads it. */
+  /** Returns the log as another replica would decode it. */
   entries(): readonly Entry[] {
     return this.log.map((entry) => {
       const decoded = decodeEntry(encodeEntry(entry, FORMAT_VERSION));
@@ -271,7 +271,7 @@ export class Cluster {
     return this.register(resources).agentId;
   }
 
-  /** As a master with these flags would say it; what is left out is as by default. */
+  /** Sets the policy as a master with these flags would. Omitted settings get their defaults. */
   setPolicy(given: Partial<Policy>): void {
     this.do({ kind: "set-policy", policy: policyOf(given) });
   }
@@ -328,7 +328,7 @@ export class Cluster {
     return this.do({ kind: "decline", frameworkId, offerIds, refuseMs });
   }
 
-  /** Offers all, launches the tasks on the first offer. */
+  /** Allocates, then launches the tasks on the first offer. */
   launch(...ids: string[]): { readonly offer: Offer; readonly effects: readonly Effect[] } {
     const offer = this.offer();
     return {
@@ -403,7 +403,7 @@ export class Cluster {
   }
 }
 
-/** As agents send them: bytes, of which the state knows nothing, and data beside them. */
+/** Returns a status as agents send it: opaque bytes with separate `data`. */
 export function encodedStatusOf(
   name: TaskStateName,
   uuid: string | null,
@@ -428,7 +428,7 @@ export function statusOf(
   };
 }
 
-/** What the framework is sent. */
+/** Returns the events sent to the framework. */
 export function told(effects: readonly Effect[], frameworkId?: FrameworkId): readonly FrameworkEvent[] {
   return effects.flatMap((effect) =>
     effect.to === "framework" && (frameworkId === undefined || effect.frameworkId === frameworkId)
@@ -441,7 +441,7 @@ export function toldStates(effects: readonly Effect[], frameworkId?: FrameworkId
   return told(effects, frameworkId).flatMap((event) => (event.kind === "update" ? [event.status.state] : []));
 }
 
-/** What agents are sent; without what each hears that never had a volume: that there is none. */
+/** Returns the messages sent to agents, except the empty volume list of an agent that never had volumes. */
 export function sent(effects: readonly Effect[]): readonly AgentMessage[] {
   return sentAtAll(effects).filter((message) => message.kind !== "volumes" || message.asOf > 0);
 }
@@ -450,7 +450,7 @@ export function sentAtAll(effects: readonly Effect[]): readonly AgentMessage[] {
   return effects.flatMap((effect) => (effect.to === "agent" ? [effect.message] : []));
 }
 
-/** Of statuses that are not encoded. */
+/** Returns the fields of the statuses that are not encoded. */
 export function wires(effects: readonly Effect[]): readonly Opaque[] {
   return told(effects).flatMap((event) => {
     if (event.kind !== "update") return [];

@@ -1,4 +1,4 @@
-// Entries and snapshots as bytes: exact, deterministic, total.
+// Encoding of entries and snapshots is lossless and deterministic, and decoding never throws.
 
 import { describe, expect, it } from "vitest";
 import { asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
@@ -18,7 +18,7 @@ import { fc } from "../../support/seeded.ts";
 import { Cluster } from "./cluster.ts";
 import { clusterAfter, steps } from "./random-commands.ts";
 
-/** Messages as the edges make them: nested plain data with bytes and 64-bit integers. */
+/** Messages as the API layer produces them: nested plain data with bytes and 64-bit integers. */
 const wire = fc.letrec<{ value: unknown; object: Record<string, unknown> }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 4 },
@@ -60,7 +60,7 @@ function plainBytes(value: unknown): unknown {
 }
 
 describe("an entry", () => {
-  it("is the same after packing and unpacking, whatever a message holds", () => {
+  it("round-trips with any message content", () => {
     fc.assert(
       fc.property(wire, (policy) => {
         const entry = killOf(policy);
@@ -83,7 +83,7 @@ describe("an entry", () => {
     );
   });
 
-  it("keeps bytes as bytes of their own, not as views of the entry", () => {
+  it("copies byte fields instead of returning views of the entry", () => {
     const decoded = decodeEntry(encodeEntry(killOf({ data: new Uint8Array([1, 2, 3]) }), FORMAT_VERSION));
     const [event] = decoded.ok ? decoded.value.events : [];
     const data = event?.kind === "TaskKillRequested" ? event.policy?.data : undefined;
@@ -91,7 +91,7 @@ describe("an entry", () => {
     expect(data instanceof Uint8Array && data.buffer.byteLength).toBe(3);
   });
 
-  it("of a newer format is refused with the version that it needs", () => {
+  it("of a newer format is rejected with the required version", () => {
     const bytes = packValue([FORMAT_VERSION + 1, 7, []]);
     expect(decodeEntry(bytes)).toMatchObject({
       ok: false,
@@ -99,7 +99,7 @@ describe("an entry", () => {
     });
   });
 
-  it("with an unknown event is refused by that event's name, also one of Object's own names", () => {
+  it("with an unknown event is rejected with the event's name, even a property name of Object", () => {
     for (const kind of ["MoonLanded", "toString", "__proto__"]) {
       const decoded = decodeEntry(packValue([FORMAT_VERSION, 7, 0, [{ kind }]]));
       expect(decoded).toMatchObject({ ok: false, error: { kind: "unknown-event", event: kind } });
@@ -128,7 +128,7 @@ describe("an entry", () => {
     );
   });
 
-  it("that is damaged anywhere is decoded to something or refused, but does not throw", () => {
+  it("with corruption at any offset is decoded or rejected without throwing", () => {
     const bytes = encodeEntry(clusterAfter([]).log[1] ?? killOf({}), FORMAT_VERSION);
     fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.nat({ max: 255 }), (at, byte) => {
@@ -142,7 +142,7 @@ describe("an entry", () => {
 });
 
 describe("a snapshot", () => {
-  it("gives the same state, and the same bytes again", () => {
+  it("round-trips to the same state and the same bytes", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const { state } = clusterAfter(all);
@@ -164,7 +164,7 @@ describe("a snapshot", () => {
     expect(before).toMatch(/^[0-9a-f]{64}$/);
   });
 
-  it("of a newer format, or of something else, is refused", () => {
+  it("of a newer format or with other data is rejected", () => {
     expect(decodeSnapshot(preambleOf(FORMAT_VERSION + 1))).toMatchObject({
       error: { kind: "unknown-format" },
     });

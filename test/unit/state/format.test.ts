@@ -1,5 +1,5 @@
-// The format of the log while masters of two versions are in the group: it rises once all read the new one, and until then
-// nothing is written or decided that the older ones could not read.
+// The log format during a rolling upgrade. It is raised once all masters can read the new one; until then nothing is
+// written that an old master cannot read.
 import { describe, expect, it } from "vitest";
 import { asId, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { unpackValue } from "../../../src/state/codec/packing.ts";
@@ -19,8 +19,8 @@ function restored(cluster: Cluster) {
   return result.value;
 }
 
-describe("the format in force", () => {
-  it("rises to what all masters read, never beyond what this one reads, and does not fall", () => {
+describe("the active format", () => {
+  it("is raised to what all masters read, is capped at this version's, and is never lowered", () => {
     const cluster = new Cluster();
     expect(cluster.state.format).toBe(OLDEST_FORMAT_WRITTEN);
     cluster.do({ kind: "raise-format", format: FORMAT_VERSION + 7 });
@@ -30,7 +30,7 @@ describe("the format in force", () => {
     expect(cluster.log.length).toBe(entries);
   });
 
-  it("is known from a snapshot, with the wall time", () => {
+  it("is restored from a snapshot, with the wall-clock time", () => {
     const cluster = new Cluster();
     expect(restored(cluster).format).toBe(OLDEST_FORMAT_WRITTEN);
     cluster.wallAhead = -5_000;
@@ -40,7 +40,7 @@ describe("the format in force", () => {
     expect(digest(again)).toBe(digest(cluster.state));
   });
 
-  it("refuses what leads to an event that an older master could not read", () => {
+  it("rejects commands whose events an older master cannot read", () => {
     const { state } = new Cluster();
     const older = { ...state, format: 2 };
     expect(refusedUnlessReadable(older, accepted([weights]))).toMatchObject({
@@ -58,15 +58,15 @@ describe("the format in force", () => {
 describe("an entry", () => {
   const entry = { time: asMillis(7_000), wall: asWallMillis(5_000), events: [weights] };
 
-  it("of the older format is what older masters read: version, time, events", () => {
+  it("in format 3 has the layout that older masters read: version, time, events", () => {
     expect(unpackValue(encodeEntry(entry, OLDEST_FORMAT_WRITTEN))).toMatchObject([3, 7_000, [weights]]);
   });
 
-  it("of the newer one has both times", () => {
+  it("in a newer format has both cluster time and wall-clock time", () => {
     expect(decodeEntry(encodeEntry(entry, FORMAT_VERSION))).toEqual({ ok: true, value: entry });
   });
 
-  it("of old goes by its one time", () => {
+  it("in format 3 uses its single time for both clocks", () => {
     const read = decodeEntry(encodeEntry(entry, OLDEST_FORMAT_WRITTEN));
     expect(read).toMatchObject({ ok: true, value: { time: 7_000, wall: 7_000 } });
   });

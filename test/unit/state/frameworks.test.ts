@@ -16,18 +16,18 @@ function rejection(cluster: Cluster, frameworkId: FrameworkId | null, parts = {}
 }
 
 describe("a framework that subscribes", () => {
-  it("gets ids in Mesos' form, one after the other", () => {
+  it("gets sequential Mesos-style ids", () => {
     const cluster = new Cluster();
     expect([cluster.subscribe(), cluster.subscribe()]).toEqual(["c-0000", "c-0001"]);
   });
 
-  it("is accepted under an id that this cluster never saw", () => {
+  it("is accepted with an id that this cluster has never seen", () => {
     const cluster = new Cluster();
     expect(cluster.subscribe({}, "unknown-fw")).toBe("unknown-fw");
     expect(cluster.subscribe()).toBe("c-0000");
   });
 
-  it("takes over from its older stream, which ends with an ERROR", () => {
+  it("replaces its older stream, which closes with an ERROR", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const { effects } = cluster.try({
@@ -46,7 +46,7 @@ describe("a framework that subscribes", () => {
     expect(cluster.framework(id).connection.kind).toBe("connected");
   });
 
-  it("loses the offers of its older stream without RESCIND and is offered the same anew", () => {
+  it("loses its older stream's offers without a RESCIND and is offered the resources again", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -56,7 +56,7 @@ describe("a framework that subscribes", () => {
     expect(cluster.offer()).toMatchObject({ frameworkId: id, resources: first.resources });
   });
 
-  it("is told again what it has not acknowledged, after SUBSCRIBED", () => {
+  it("is resent its unacknowledged updates after SUBSCRIBED", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -75,7 +75,7 @@ describe("a framework that subscribes", () => {
     expect(update).toMatchObject({ kind: "update", taskId: "t1", status: { uuid, state: "TASK_RUNNING" } });
   });
 
-  it("keeps user and checkpoint and is refused with another principal", () => {
+  it("retains user and checkpoint, and is rejected with a different principal", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ principal: "p" });
     const wire = { user: "other", name: "test" };
@@ -88,12 +88,12 @@ describe("a framework that subscribes", () => {
     });
   });
 
-  it("must not suppress a role that it has not (recorded)", () => {
+  it("cannot suppress a role that it does not have (recorded)", () => {
     const message = "Suppressed roles { b } are not contained in the set of roles";
     expect(rejection(new Cluster(), null, {}, ["b"])).toEqual({ code: "subscription-invalid", message });
   });
 
-  it("keeps its tasks' resources in a role that it drops, and its offers there are gone", () => {
+  it("keeps its tasks' resources in a dropped role but loses its offers there", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ roles: [asId("a"), asId("b")] });
     cluster.agent();
@@ -106,14 +106,14 @@ describe("a framework that subscribes", () => {
 });
 
 describe("a framework that disconnects", () => {
-  it("is removed at once without a failover timeout", () => {
+  it("is removed immediately if it has no failover timeout", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: 0 });
     cluster.loseFramework(id);
     expect([...cluster.state.completedFrameworks.keys()]).toEqual([id]);
   });
 
-  it("is waited for as long as its failover timeout, and gets no offers", () => {
+  it("is retained for its failover timeout and gets no offers", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: 5_000 });
     cluster.agent();
@@ -128,7 +128,7 @@ describe("a framework that disconnects", () => {
     expect(cluster.state.frameworks.has(id)).toBe(false);
   });
 
-  it("hears nothing of what happened meanwhile, for the master keeps no events", () => {
+  it("does not receive the events that it missed", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const agentId = cluster.agent();
@@ -138,7 +138,7 @@ describe("a framework that disconnects", () => {
     expect(told(cluster.do({ kind: "unregister-agent", agentId }))).toEqual([]);
   });
 
-  it("may be absent for ever with an infinite failover timeout", () => {
+  it("is never removed if its failover timeout is infinite", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: Number.MAX_SAFE_INTEGER });
     cluster.loseFramework(id);
@@ -147,7 +147,7 @@ describe("a framework that disconnects", () => {
     expect(cluster.state.frameworks.has(id)).toBe(true);
   });
 
-  it("has its calls refused: 403 while it is away, 400 once it is gone", () => {
+  it("has its calls rejected with 403 while disconnected and 400 once removed", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.loseFramework(id);
@@ -161,7 +161,7 @@ describe("a framework that disconnects", () => {
 });
 
 describe("a framework that is removed", () => {
-  it("ends its stream without an event and shuts down on its agents; tasks end untold", () => {
+  it("has its stream closed without an event and is shut down on its agents, without task updates", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const agentId = cluster.agent();
@@ -176,7 +176,7 @@ describe("a framework that is removed", () => {
     expect(task?.statuses.at(-1)?.wire).toMatchObject({ reason: "REASON_FRAMEWORK_REMOVED" });
   });
 
-  it("has its resources free at once", () => {
+  it("has its resources freed immediately", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -186,7 +186,7 @@ describe("a framework that is removed", () => {
     expect(cluster.offer().resources).toEqual(offer.resources);
   });
 
-  it("is refused while it is remembered, and accepted again when it is not", () => {
+  it("cannot resubscribe until it is evicted from the completed frameworks", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.do({ kind: "teardown", frameworkId: id });
@@ -201,7 +201,7 @@ describe("a framework that is removed", () => {
     expect(cluster.subscribe({}, id)).toBe(id);
   });
 
-  it("shuts down on an agent that was away when it registers again", () => {
+  it("is shut down on a disconnected agent when that agent reregisters", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const agentId = cluster.agent();
@@ -221,7 +221,7 @@ describe("SUPPRESS and REVIVE", () => {
     return { cluster, id };
   }
 
-  it("stop and start the offers of a role; without roles, of all", () => {
+  it("stop and resume offers for a role, or for all roles if none is named", () => {
     const { cluster, id } = twoRoles();
     cluster.do({ kind: "suppress", frameworkId: id, roles: [asId("a")] });
     expect(cluster.allocate().map(({ role }) => role)).toEqual(["b"]);
@@ -233,7 +233,7 @@ describe("SUPPRESS and REVIVE", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("drop the whole call for one role that is not the framework's", () => {
+  it("drop the whole call if it names a role that the framework does not have", () => {
     const { cluster, id } = twoRoles();
     const roles = [asId<never>("a"), asId<never>("nobody's")];
     expect(cluster.try({ kind: "suppress", frameworkId: id, roles }).events).toEqual([]);
@@ -255,7 +255,7 @@ describe("SUPPRESS and REVIVE", () => {
 });
 
 describe("a new leader", () => {
-  it("knows frameworks, tasks, filters and suppression; only connections and offers are gone", () => {
+  it("retains frameworks, tasks, filters and suppressed roles, and drops only connections and offers", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: 0, roles: [asId("a"), asId("b")] });
     const agentId = cluster.agent();
@@ -286,7 +286,7 @@ describe("a new leader", () => {
     expect([...cluster.state.completedFrameworks.keys()]).toEqual([short]);
   });
 
-  it("tells an agent that comes back nothing that it has heard already", () => {
+  it("sends no redundant corrections to a reregistering agent", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     const agentId = cluster.agent();

@@ -1,5 +1,5 @@
-// Commands that take several entries, cut short by changes of leader: with so little room in an entry that most of them
-// do. Whatever was done of them, the state stays whole, and what has to end by itself ends.
+// Multi-entry commands that are interrupted by leader changes. The entry limit is set so low that most commands need
+// several. The invariants must hold at every point, and interrupted work that is driven by deadlines must finish.
 
 import { expect, it, vi } from "vitest";
 import { replay } from "../../../src/debugger/replay.ts";
@@ -20,15 +20,15 @@ vi.mock("../../../src/state/limits.ts", async (original) => ({
 }));
 
 const EXPIRES_MAX = 400;
-/** Steps (random-commands.ts) by which operators say what agents and machines are to do, and agents come and go. */
+/** Steps (see random-commands.ts) for operator actions on agents and machines, and for agents joining and leaving. */
 const DUTY = 79;
 const COMINGS_AND_GOINGS = [81, 85, 93, 95];
 
 type Tried = ReturnType<Cluster["try"]>;
 
-/** Another master leads after some entries that are not the last ones of their command. */
+/** Changes the leader in the middle of some multi-entry commands. */
 class FickleCluster extends Cluster {
-  /** After which parts, one bit each, in turn. */
+  /** A bit mask, consumed in order, of the entries after which the leader changes. */
   changes = 0;
   private parts = 0;
 
@@ -44,7 +44,7 @@ class FickleCluster extends Cluster {
   }
 }
 
-/** What cannot be done because of a change of leader is left out. */
+/** Skips steps that a leader change has made impossible. */
 function takeIfPossible(cluster: Cluster, step: Step): void {
   try {
     take(cluster, step);
@@ -54,13 +54,13 @@ function takeIfPossible(cluster: Cluster, step: Step): void {
   }
 }
 
-/** Much more of it than in other histories. */
+/** Makes operator actions much more frequent than in other histories. */
 function withDuties(step: Step): Step {
   if (step.b % 5 === 0) return { ...step, what: DUTY };
   return step.b % 11 === 0 ? { ...step, what: COMINGS_AND_GOINGS[step.a % 4] ?? DUTY } : step;
 }
 
-it("are half done without harm, and the rest of it comes to an end", () => {
+it("can be interrupted safely, and the remaining work finishes", () => {
   fc.assert(
     fc.property(steps, fc.nat({ max: 0xffff }), (all, changes) => {
       const cluster = new FickleCluster();

@@ -1,4 +1,4 @@
-// The checker is worth something: it finds each kind of damage that is done to a sound state.
+// The invariant checker detects each kind of corruption applied to a valid state.
 import { expect, it } from "vitest";
 import { recover } from "../../../src/allocator/index.ts";
 import { asId } from "../../../src/kernel/ids.ts";
@@ -26,21 +26,24 @@ type Damage = (state: ClusterState, framework: Framework, task: Task) => void;
 
 const damages: readonly (readonly [string, Damage])[] = [
   [
-    "a task that forgot its resources",
+    "a task with wrong resources",
     (_s, _f, task) => {
       task.holdsResources = false;
     },
   ],
   [
-    "a task that ended and holds resources",
+    "a terminal task that holds resources",
     (_s, _f, task) => {
       task.state = "TASK_FAILED";
     },
   ],
   ["a lost task", (_s, framework, task) => void framework.tasks.delete(task.id)],
   ["a lost offer", (s) => void s.offers.clear()],
-  ["an offer to nobody", (_s, framework) => void framework.offers.clear()],
-  ["a framework that nobody waits for", (s, framework) => void s.absentFrameworks.set(framework.id, s.time)],
+  ["an offer missing from its framework", (_s, framework) => void framework.offers.clear()],
+  [
+    "a deadline for a connected framework",
+    (s, framework) => void s.absentFrameworks.set(framework.id, s.time),
+  ],
   [
     "an absent framework with offers",
     (s, framework) => {
@@ -61,16 +64,19 @@ const damages: readonly (readonly [string, Damage])[] = [
     "an allocator that counts less",
     (s, framework, task) => recover(s.allocator, framework.id, task.role, task.agentId, task.resources),
   ],
-  ["a task twice", (_s, framework, task) => void framework.unreachableTasks.set(task.id, task)],
   [
-    "an agent with less than is used",
+    "a task that is both live and unreachable",
+    (_s, framework, task) => void framework.unreachableTasks.set(task.id, task),
+  ],
+  [
+    "an overcommitted agent",
     (s) => {
       for (const agent of s.agents.values())
         agent.spec = { ...agent.spec, resources: scalars({ cpus: 0.1 }) };
     },
   ],
   [
-    "an agent that is gone and here",
+    "an agent that is both gone and registered",
     (s) => void s.goneAgents.set(asId("c-S0"), { at: s.time, cause: "gone" }),
   ],
 ];

@@ -1,4 +1,4 @@
-// Tasks launched together, as they stand in the log.
+// The log encoding of batched launches.
 
 import { describe, expect, it } from "vitest";
 import type { EncodedMessage } from "../../../src/kernel/encoded.ts";
@@ -37,7 +37,7 @@ const others: fc.Arbitrary<Event> = fc.record({
 });
 
 describe("an entry with launches", () => {
-  it("is read as it was written, whatever stands between them", () => {
+  it("round-trips with any events between the launches", () => {
     const mixed = fc.array(fc.oneof({ weight: 6, arbitrary: launches }, others), { maxLength: 40 });
     fc.assert(
       fc.property(mixed, (events) => {
@@ -47,7 +47,7 @@ describe("an entry with launches", () => {
     );
   });
 
-  it("says framework, agent, role and equal resources once for a hundred tasks", () => {
+  it("stores framework, agent, role and equal resources once for a hundred tasks", () => {
     const events = Array.from(
       { length: 100 },
       (_, i): Event => ({
@@ -69,9 +69,9 @@ describe("an entry with launches", () => {
   });
 
   it.each([
-    ["a task cut short", ["t", "w"], [[]]],
-    ["a task without resources of its own", ["t", "w", 1], [[]]],
-    ["a TaskInfo that is no text", ["t", 5, 0], [[]]],
+    ["a truncated task", ["t", "w"], [[]]],
+    ["an invalid resources index", ["t", "w", 1], [[]]],
+    ["a TaskInfo that is not a string", ["t", 5, 0], [[]]],
     ["no list of resources", [], null],
   ])("is malformed with %s", (_what, tasks, resources) => {
     const item = { kind: "Launches", frameworkId: "f", agentId: "a", role: "r", resources, tasks };

@@ -1,4 +1,4 @@
-// The operator's list of roles: frameworks may be in no other, and nothing is set for any other.
+// The `--roles` allowlist restricts frameworks, weights and quotas.
 import { describe, expect, it } from "vitest";
 import { rolesOf } from "../../../src/api/operator/roles.ts";
 import { asId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -6,7 +6,7 @@ import { Moment } from "../../../src/state/checkpoint/moment.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { Cluster, frameworkSpec } from "./cluster.ts";
 
-/** Of a command that changes nothing; null if it was accepted. */
+/** Returns the rejection, or null if the command was accepted. */
 function refusal(cluster: Cluster, command: Command): string | null {
   const events = cluster.state.eventCount;
   const { decision } = cluster.try(command);
@@ -33,7 +33,7 @@ function allOf<Made>(steps: Generator<void, Made>): Made {
 const NO_QUOTA = { guarantees: [], limits: [] };
 
 describe("a list of roles", () => {
-  it("lets frameworks into its roles and *, not into others, nor into those above or below", () => {
+  it("admits frameworks in its roles and *, but not in other roles, including ancestors and descendants", () => {
     const cluster = listing("dev", "eng/ads");
     for (const roles of [["dev"], ["*"], ["eng/ads", "dev"]]) {
       expect(refusal(cluster, subscribe(cluster, roles))).toBeNull();
@@ -45,7 +45,7 @@ describe("a list of roles", () => {
     }
   });
 
-  it("keeps a framework from changing into another, and from coming back in one that was struck off", () => {
+  it("prevents updating to an unlisted role and resubscribing in a removed one", () => {
     const cluster = listing("dev", "web");
     const frameworkId = cluster.subscribe({ roles: [asId("dev")] });
     const spec = frameworkSpec({ roles: [asId("ops")] });
@@ -58,7 +58,7 @@ describe("a list of roles", () => {
     expect(refusal(cluster, again)).toContain("Roles { dev }");
   });
 
-  it("keeps weights and quotas from others", () => {
+  it("rejects weights and quotas for unlisted roles", () => {
     const cluster = listing("dev");
     const weights = (role: string): Command => ({
       kind: "update-weights",
@@ -82,7 +82,7 @@ describe("a list of roles", () => {
     for (const command of [weights, quotas]) expect(refusal(cluster, command("dev"))).toBeNull();
   });
 
-  it("is part of the roles that there are; without one every role may be", () => {
+  it("is included in the known roles; without a list, every role is allowed", () => {
     expect(allOf(rolesOf(new Moment(listing("dev", "eng/ads").state))).map(({ name }) => name)).toEqual([
       "dev",
       "eng",

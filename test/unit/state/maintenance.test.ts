@@ -1,4 +1,4 @@
-// Machines that an operator schedules, takes down and brings up.
+// Scheduling machine maintenance, and taking machines down and up.
 import { describe, expect, it } from "vitest";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { INVERSE_OFFERS_KEPT_MAX, MACHINES_MAX, TASKS_AT_ONCE_MAX } from "../../../src/state/limits.ts";
@@ -6,7 +6,7 @@ import type { MachineId, MaintenanceWindow } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { Cluster, scalars, taskSpec, told, toldStates, wires } from "./cluster.ts";
 
-/** As agents of these tests say it, in other letters. */
+/** The test agents' hostname in different case. */
 const HOST: MachineId = { hostname: "HOST" };
 const OTHER: MachineId = { hostname: "other", ip: "10.0.0.9" };
 
@@ -23,7 +23,7 @@ function running() {
   return { cluster, id, agentId };
 }
 
-/** Two agents with more tasks than one entry ends. */
+/** Two agents with more tasks than one entry can terminate. */
 function crowded() {
   const cluster = new Cluster();
   const id = cluster.subscribe({ capabilities: ["MULTI_ROLE", "PARTITION_AWARE"], failoverTimeoutMs: 1e9 });
@@ -54,7 +54,7 @@ function refusal(cluster: Cluster, kind: "start-maintenance" | "stop-maintenance
 }
 
 describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
-  it("rescinds what is offered of agents on the machines, which are offered again with their unavailability", () => {
+  it("rescinds the agents' offers, and new offers include the unavailability", () => {
     const { cluster, id } = running();
     const offer = cluster.offer();
     expect(told(schedule(cluster, window(7n, HOST)), id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
@@ -65,7 +65,7 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
     });
   });
 
-  it("rescinds again when the time changes or the machine is up again, and nothing when nothing changes", () => {
+  it("rescinds again when the window changes or is removed, but not when it is unchanged", () => {
     const { cluster, id } = running();
     const rescinds = (...windows: MaintenanceWindow[]) => {
       cluster.allocate();
@@ -80,7 +80,7 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
     expect(offered).toMatchObject({ offers: [{ unavailability: null }] });
   });
 
-  it("may not drop a machine that is down, which stays down", () => {
+  it("cannot drop a machine that is down, which stays down", () => {
     const { cluster } = running();
     schedule(cluster, window(7n, OTHER));
     cluster.do({ kind: "start-maintenance", machines: [OTHER] });
@@ -97,7 +97,7 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
     ]);
   });
 
-  it("is refused with more machines than are kept", () => {
+  it("is rejected above the machine limit", () => {
     const cluster = new Cluster();
     const machines = Array.from({ length: MACHINES_MAX + 1 }, (_none, n) => ({ hostname: `h${n}` }));
     const { decision } = cluster.try({
@@ -107,7 +107,7 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
     expect(decision).toMatchObject({ rejection: { code: "maintenance-refused" } });
   });
 
-  it("keeps an agent of a scheduled machine from being drained", () => {
+  it("prevents draining an agent on a scheduled machine", () => {
     const { cluster, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const config = { maxGraceNanos: null, markGone: false };
@@ -118,7 +118,7 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
 });
 
 describe("START_MAINTENANCE", () => {
-  it("is only for machines in the schedule that are not down", () => {
+  it("requires scheduled machines that are not down", () => {
     const { cluster } = running();
     const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
     expect(refusal(cluster, "start-maintenance", OTHER)).toBe(
@@ -130,7 +130,7 @@ describe("START_MAINTENANCE", () => {
     expect(refusal(cluster, "start-maintenance", OTHER)).toBe(again);
   });
 
-  it("shuts the agents of the machine down and tells their frameworks as the operator's doing", () => {
+  it("shuts down the machine's agents and reports their tasks as removed by the operator", () => {
     const { cluster, id, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const effects = cluster.do({ kind: "start-maintenance", machines: [HOST] });
@@ -147,7 +147,7 @@ describe("START_MAINTENANCE", () => {
     expect(cluster.state.agents.size).toBe(0);
   });
 
-  it("keeps agents of the machine from registering until it is up, also across a change of leader", () => {
+  it("rejects the machine's agents until it is up, even after a leader change", () => {
     const { cluster } = running();
     schedule(cluster, window(7n, HOST));
     cluster.do({ kind: "start-maintenance", machines: [HOST] });
@@ -158,7 +158,7 @@ describe("START_MAINTENANCE", () => {
     expect(cluster.state.maintenance).toEqual({ windows: [], machines: new Map(), inverse: new Map() });
   });
 
-  it("refuses an agent that was unreachable when its machine went down", () => {
+  it("rejects an agent that was unreachable when its machine went down", () => {
     const { cluster, id, agentId } = running();
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
@@ -170,7 +170,7 @@ describe("START_MAINTENANCE", () => {
     );
   });
 
-  it("ends very many tasks in several entries, the last of which removes the last agent", () => {
+  it("terminates very many tasks over several entries, the last of which removes the last agent", () => {
     const { cluster, id } = crowded();
     schedule(cluster, window(7n, HOST));
     const before = cluster.log.length;
@@ -181,7 +181,7 @@ describe("START_MAINTENANCE", () => {
     expect(cluster.state.agents.size).toBe(0);
   });
 
-  it("may be said again if leadership was lost when it was half done; nothing is offered of a machine that is down", () => {
+  it("can be repeated after a leader change interrupts it, and a down machine is never offered", () => {
     const { cluster, id } = crowded();
     cluster.agent();
     schedule(cluster, window(7n, HOST));
@@ -197,7 +197,7 @@ describe("START_MAINTENANCE", () => {
 });
 
 describe("STOP_MAINTENANCE", () => {
-  it("is only for machines that are down; others of the window stay in it", () => {
+  it("requires machines that are down, and leaves the window's other machines scheduled", () => {
     const { cluster } = running();
     schedule(cluster, window(7n, OTHER, HOST));
     const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
@@ -210,7 +210,7 @@ describe("STOP_MAINTENANCE", () => {
   });
 });
 
-it("the schedule and what is down are in the snapshot and the digest", () => {
+it("the schedule and the down machines are in the snapshot and the digest", () => {
   const cluster = new Cluster();
   schedule(cluster, window(7n, OTHER, HOST), {
     machines: [{ ip: "10.0.0.1" }],
@@ -246,14 +246,14 @@ describe("inverse offers", () => {
     return told(cluster.do({ kind: "expire" })).filter(({ kind }) => kind === "inverse-offers");
   }
 
-  it("ask who holds something of an agent whose machine is to be down, once, and nobody else", () => {
+  it("are sent once, and only to frameworks with resources on a scheduled agent", () => {
     const { cluster, id, agentId, offer } = asked();
     expect(offer).toMatchObject({ frameworkId: id, agentId, unavailability: { start: 7n, duration: 5n } });
     cluster.subscribe({ name: "other" });
     expect(questions(cluster)).toEqual([]);
   });
 
-  it("are made again when the refused time is over, or at once without one; the newest answer is kept", () => {
+  it("are resent when the filter expires, or immediately without one; the latest response is retained", () => {
     const parts = asked();
     const { cluster, id, agentId } = parts;
     answer(parts, 5_000, "ACCEPT");
@@ -269,7 +269,7 @@ describe("inverse offers", () => {
     expect(questions(cluster)).toHaveLength(1);
   });
 
-  it("are made to no more frameworks than are kept", () => {
+  it("are limited to INVERSE_OFFERS_TRACKED_MAX", () => {
     const { cluster, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const asked = cluster.state.maintenance.inverse.get(agentId);
@@ -281,14 +281,14 @@ describe("inverse offers", () => {
     expect(questions(cluster)).toHaveLength(1);
   });
 
-  it("are made again after REVIVE, whatever was refused", () => {
+  it("are resent after REVIVE regardless of filters", () => {
     const parts = asked();
     answer(parts, 3_600_000);
     parts.cluster.do({ kind: "revive", frameworkId: parts.id, roles: [] });
     expect(questions(parts.cluster)).toHaveLength(1);
   });
 
-  it("are rescinded when the time changes, and answers about another time count no more", () => {
+  it("are rescinded when the window changes, and earlier responses are discarded", () => {
     const parts = asked();
     const { cluster, id, agentId } = parts;
     const effects = schedule(cluster, window(8n, HOST));
@@ -300,7 +300,7 @@ describe("inverse offers", () => {
     expect([...cluster.state.maintenance.inverse]).toEqual([]);
   });
 
-  it("are rescinded with an agent that goes, is deactivated or is away, and asked anew when it is back", () => {
+  it("are rescinded when the agent is removed, deactivated or disconnected, and resent when it returns", () => {
     const { cluster, id, agentId, offer } = asked();
     const rescinded = { kind: "rescind-inverse", offerId: offer.offerId };
     expect(told(cluster.loseAgent(agentId), id)).toEqual([rescinded]);
@@ -312,7 +312,7 @@ describe("inverse offers", () => {
     expect(questions(cluster)).toEqual([]);
   });
 
-  it("of a framework's former stream, or a former leader, are dropped and made anew", () => {
+  it("from a previous stream or leader are dropped and made again", () => {
     const { cluster, id } = asked();
     cluster.subscribe({ failoverTimeoutMs: 1e9 }, id);
     expect(questions(cluster)).toHaveLength(1);

@@ -1,5 +1,5 @@
-// What others merely hold can starve nobody. Against random histories of every command there is, and against frameworks
-// that do what starves others under Mesos' offers.
+// With optimistic offers, holding offers cannot starve another framework. Tested on random histories of all commands,
+// and against framework behaviors that cause starvation in Mesos.
 
 import { describe, expect, it } from "vitest";
 import { replay } from "../../../src/debugger/replay.ts";
@@ -14,7 +14,7 @@ import { PatientCluster } from "./waiting.ts";
 const patience = fc.constantFrom(0, 1_000, 5_000, 30_000);
 
 describe("over every history", () => {
-  it("who had no offer for the operator's time is offered something that it wants, and the invariants hold", () => {
+  it("a framework without an offer for the configured time gets one it can use, and the invariants hold", () => {
     let served = 0;
     fc.assert(
       fc.property(steps, patience, (all, afterMs) => {
@@ -47,17 +47,17 @@ describe("over every history", () => {
 });
 
 type Habit =
-  /** Answers nothing. */
+  /** Never responds. */
   | "hoards"
-  /** Answers after a long time: takes a little, and what it has not used is back at once. */
+  /** Responds late, uses a little and returns the rest without a filter. */
   | "is-slow"
-  /** Declines at once, without a filter. */
+  /** Declines immediately, without a filter. */
   | "churns"
-  /** Declines for the five seconds that are the default. */
+  /** Declines with the default five-second filter. */
   | "declines-for-5s"
-  /** Takes a crumb of everything at once, and gives it back soon. */
+  /** Immediately uses a tiny part of every offer and soon releases it. */
   | "nibbles"
-  /** Holds each offer for a little less than the operator's time. */
+  /** Holds each offer for slightly less than the configured time. */
   | "holds-almost";
 
 const habits = fc.constantFrom<Habit>(
@@ -97,7 +97,7 @@ class Contest {
     this.#rivals = rivals.map((habit, n) => ({ habit, id: cluster.subscribe({ roles: [asId(`r${n}`)] }) }));
   }
 
-  /** It uses a part of each agent: its share is the largest, so that its turn comes last. */
+  /** Uses part of each agent, so that the victim has the largest share and is served last. */
   #becomeBig(): void {
     for (const offer of this.cluster.allocate()) {
       this.cluster.accept([offer], [taskSpec(`big-${this.#tasks++}`, offer.agentId, { cpus: 0.9 })]);
@@ -138,7 +138,7 @@ class Contest {
     if (habit === "nibbles") for (const offer of offers) this.#takeCrumb(id, offer);
   }
 
-  /** A hundredth of a CPU, for one cycle. */
+  /** Uses 0.01 CPUs for one cycle. */
   #takeCrumb(id: FrameworkId, offer: Offer): void {
     const { cluster } = this;
     if (!cluster.state.offers.has(offer.id)) return;
@@ -171,7 +171,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
     ["churners with smaller shares", ["churns", "churns", "churns"], 2],
     ["two that hold their offers in turn", ["holds-almost", "holds-almost"], 1],
     ["those who nibble and hold", ["nibbles", "holds-almost"], 1],
-  ])("is starved by %s as in Mesos, and not with optimistic offers", (_, rivals, agents) => {
+  ])("is starved by %s as in Mesos, but not with optimistic offers", (_, rivals, agents) => {
     const starved = contest(null, rivals, agents, 100);
     expect(starved.offeredAt.length).toBeLessThanOrEqual(1);
     const fed = contest(PATIENCE_MS, rivals, agents, 100);
@@ -179,7 +179,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
     expect(fed.longestGap()).toBeLessThanOrEqual(PATIENCE_MS + 2 * CYCLE_MS);
   });
 
-  it("is not starved by any of them together, in whatever number", () => {
+  it("is not starved by any combination or number of rivals", () => {
     fc.assert(
       fc.property(
         fc.array(habits, { minLength: 1, maxLength: 8 }),

@@ -1,5 +1,4 @@
-// Feedback of operations: told until acknowledged, also by the next leader; reconciliation; volumes that grow and
-// shrink.
+// Operation feedback: retries until acknowledged (also across leader changes), reconciliation, and volume resizing.
 import { describe, expect, it } from "vitest";
 import { format, type Resources } from "../../../src/allocator/index.ts";
 import { type AgentId, asId, asTerm, type FrameworkId } from "../../../src/kernel/ids.ts";
@@ -47,8 +46,8 @@ function uuidIn([event]: readonly FrameworkEvent[]): string {
   return event.uuid;
 }
 
-describe("the end of an operation with an id", () => {
-  it("is told with a uuid that is like no other", () => {
+describe("the status of an operation with an id", () => {
+  it("is sent with a unique uuid", () => {
     const { cluster, agentId } = withAgent();
     const finished = { kind: "operation-finished", operationId: "op", agentId };
     const events = [...reserve(cluster, "op"), ...reserve(cluster, "op")];
@@ -56,7 +55,7 @@ describe("the end of an operation with an id", () => {
     expect(new Set(events.map((event) => uuidIn([event]))).size).toBe(2);
   });
 
-  it("is told again until it is acknowledged, at longer and longer intervals", () => {
+  it("is retried with backoff until it is acknowledged", () => {
     const { cluster, frameworkId } = withAgent();
     const uuid = uuidIn(reserve(cluster, "op"));
     const tells: number[] = [];
@@ -74,7 +73,7 @@ describe("the end of an operation with an id", () => {
     expect(cluster.state.operations.size).toBe(0);
   });
 
-  it("is told to a framework that subscribes again, under another leader and from a snapshot too", () => {
+  it("is resent to a resubscribing framework, also after a leader change or a restore", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     const [first] = reserve(cluster, "op");
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
@@ -92,7 +91,7 @@ describe("the end of an operation with an id", () => {
     expect(first).toMatchObject({ operationId: "op", agentId });
   });
 
-  it("is not acknowledged by another framework, another id, or another uuid", () => {
+  it("is not acknowledged by a different framework, id or uuid", () => {
     const { cluster, frameworkId } = withAgent();
     const uuid = uuidIn(reserve(cluster, "op"));
     const other = cluster.subscribe();
@@ -105,7 +104,7 @@ describe("the end of an operation with an id", () => {
     expect(cluster.state.operations.size).toBe(0);
   });
 
-  it("is waited for no longer when the framework or the agent is gone", () => {
+  it("is dropped when the framework or the agent is removed", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     reserve(cluster, "op");
     cluster.do({ kind: "unregister-agent", agentId });
@@ -117,7 +116,7 @@ describe("the end of an operation with an id", () => {
     expect(cluster.state.operations.size).toBe(0);
   });
 
-  it("is waited for by an agent that drains", () => {
+  it("must be acknowledged before a drain finishes", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     const uuid = uuidIn(reserve(cluster, "op"));
     cluster.do({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
@@ -129,7 +128,7 @@ describe("the end of an operation with an id", () => {
     expect(drain()).toBe("drained");
   });
 
-  it("is bounded: one operation too many is refused before it is done", () => {
+  it("is limited: an operation over the limit is rejected before it is applied", () => {
     const { cluster, agentId } = withAgent();
     const one = (n: number) => convert("RESERVE", disk(0.001, RESERVED), { operationId: `op-${n}` });
     const all = Array.from({ length: OPERATIONS_PER_FRAMEWORK_MAX + 1 }, (_each, n) => one(n));
@@ -144,7 +143,7 @@ describe("the end of an operation with an id", () => {
 });
 
 describe("reconciliation of operations", () => {
-  it("names all that wait when none is named, without uuid", () => {
+  it("returns all pending operations, without uuids, if none is named", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     reserve(cluster, "a");
     reserve(cluster, "b");
@@ -156,7 +155,7 @@ describe("reconciliation of operations", () => {
     ]);
   });
 
-  it("says of others where they might be", () => {
+  it("reports unknown operations according to their agent's status", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     const away = cluster.agent(scalars({ cpus: 1 }));
     cluster.loseAgent(away);
@@ -199,20 +198,20 @@ describe("a volume", () => {
     });
   };
 
-  it("grows by what is reserved in the same way, by an offer", () => {
+  it("grows through an offer by disk with the same reservation", () => {
     const { cluster, agentId } = withVolume();
     const effects = cluster.acceptWith([cluster.offer()], [grow]);
     expect(told(effects)).toMatchObject([{ kind: "operation-finished", operationId: "grow" }]);
     expect(sizes(cluster, agentId)).toEqual([25, 5]);
   });
 
-  it("shrinks and gives back what is reserved, by an operator", () => {
+  it("shrinks through an operator call and returns the reserved disk", () => {
     const { cluster, agentId } = withVolume();
     cluster.do({ kind: "operate", agentId, operation: { ...shrink, operationId: null } });
     expect(sizes(cluster, agentId)).toEqual([4, 26]);
   });
 
-  it("of another size than is said, or without so much free, stays as it is", () => {
+  it("is unchanged if its stated size is wrong or too little disk is free", () => {
     const { cluster, agentId } = withVolume();
     const wrong = {
       ...shrink,
@@ -229,7 +228,7 @@ describe("a volume", () => {
     expect(sizes(cluster, agentId)).toEqual([10, 20]);
   });
 
-  it("that is shared, or is no volume, is not resized", () => {
+  it("cannot be resized if it is shared or not a persistent volume", () => {
     const { cluster, agentId } = withVolume();
     const shared = VOLUME.replace("}}}", '}},"shared":{}}');
     const all = [
@@ -244,7 +243,7 @@ describe("a volume", () => {
 });
 
 describe("the uuid of a status", () => {
-  it("gives its number back, and no other uuid does", () => {
+  it("yields its operation number, which no other uuid does", () => {
     for (const number of [0, 7, 2 ** 40]) expect(numberOfStatus(uuidOf("status", number))).toBe(number);
     expect(numberOfStatus(uuidOf("operation", 7))).toBeNull();
     expect(numberOfStatus("ff")).toBeNull();

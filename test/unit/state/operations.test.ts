@@ -55,7 +55,7 @@ function textOfTotal(cluster: Cluster, agentId: AgentId): string {
 }
 
 describe("operations of ACCEPT", () => {
-  it("run one after the other, each on what those before have made", () => {
+  it("run in order, each on the results of the previous ones", () => {
     const { cluster, agentId } = withAgent();
     const offer = cluster.offer();
     const volume = special({ disk: 64 }, { disk: VOLUME });
@@ -78,7 +78,7 @@ describe("operations of ACCEPT", () => {
     );
   });
 
-  it("undo each other without a trace", () => {
+  it("cancel each other out completely", () => {
     const { cluster, agentId } = withAgent();
     const volume = special({ disk: 64 }, { disk: VOLUME });
     const reserved = special({ cpus: 1, disk: 64 });
@@ -89,7 +89,7 @@ describe("operations of ACCEPT", () => {
     expect(textOfTotal(cluster, agentId)).toBe(format(OWN));
   });
 
-  it("are carried out up to so many in one call, with messages of bounded length", () => {
+  it("are limited per call, with error messages of bounded length", () => {
     const { cluster, agentId } = withAgent();
     const labels = { labels: [{ key: "k", value: "x".repeat(10_000) }] };
     const large = special({ cpus: 1 }, { stack: [{ ...DYNAMIC, labels }] });
@@ -109,7 +109,7 @@ describe("operations of ACCEPT", () => {
     expect(cluster.task(cluster.state.frameworks.keys().next().value as FrameworkId, "t").id).toBe("t");
   });
 
-  it("refuse again what was not used, but nothing that they have made", () => {
+  it("filter the unused resources but not the converted ones", () => {
     const { cluster } = withAgent();
     cluster.acceptWith([cluster.offer()], [operation("RESERVE", special({ cpus: 1 }))], 60_000);
     expect(format(cluster.offer().resources)).toBe(
@@ -117,7 +117,7 @@ describe("operations of ACCEPT", () => {
     );
   });
 
-  it("with an id are told of: finished, or what is wrong; without one they fail in silence", () => {
+  it("report success or an error if they have an id, and fail silently otherwise", () => {
     const { cluster, agentId } = withAgent();
     const effects = cluster.acceptWith(
       [cluster.offer()],
@@ -150,7 +150,7 @@ describe("operations of ACCEPT", () => {
     [
       "another principal",
       { stack: [{ ...DYNAMIC, principal: "x" }] },
-      /principal 'x', and the framework's is 'op'/,
+      /principal 'x', but the framework's principal is 'op'/,
     ],
     ["no principal", { stack: [{ type: "DYNAMIC", role: "dev" }] }, /has no principal/],
     [
@@ -159,7 +159,7 @@ describe("operations of ACCEPT", () => {
       /reserved for dev within/,
     ],
     ["revocable resources", { more: { revocable: {} } }, /is revocable/],
-  ] as const)("RESERVE refuses %s", (_what, parts, message) => {
+  ] as const)("RESERVE rejects %s", (_what, parts, message) => {
     const { cluster } = withAgent({ principal: "op" });
     const effects = cluster.acceptWith(
       [cluster.offer()],
@@ -172,26 +172,26 @@ describe("operations of ACCEPT", () => {
 
   it.each([
     ["unreserved disk", { stack: [], disk: VOLUME }, /is not reserved/],
-    ["what is no volume", {}, /is no persistent volume/],
+    ["a disk without persistence", {}, /is not a persistent volume/],
     ["a read-only volume", { disk: { ...VOLUME, volume: { mode: "RO", container_path: "d" } } }, /mode RW/],
     ["a host path", { disk: { ...VOLUME, volume: { ...VOLUME.volume, host_path: "/" } } }, /host_path/],
     [
-      "a path that leads out",
+      "a path outside the container",
       { disk: { ...VOLUME, volume: { mode: "RW", container_path: "../d" } } },
-      /lead out/,
+      /point outside/,
     ],
     [
-      "an id that is no name",
+      "an invalid persistence id",
       { disk: { ...VOLUME, persistence: { id: "a/b", principal: "op" } } },
-      /no good name/,
+      /not a valid directory name/,
     ],
     ["a shared volume without the capability", { disk: VOLUME, more: { shared: {} } }, /SHARED_RESOURCES/],
     [
-      "an id that is taken",
+      "a duplicate persistence id",
       { disk: { ...VOLUME, persistence: { id: "v0", principal: "op" } } },
       /^Persistence ID 'v0' is not unique$/,
     ],
-  ] as const)("CREATE refuses %s", (_what, parts, message) => {
+  ] as const)("CREATE rejects %s", (_what, parts, message) => {
     const { cluster } = withAgent({ principal: "op" });
     const taken = special({ disk: 10 }, { disk: { ...VOLUME, persistence: { id: "v0", principal: "op" } } });
     const effects = cluster.acceptWith(
@@ -226,7 +226,7 @@ describe("operations of ACCEPT", () => {
     expect(told(effects).at(-1)).toMatchObject({ message: "Persistent volumes not found" });
   });
 
-  it("refine what is reserved for a role above", () => {
+  it("refine a reservation of an ancestor role", () => {
     const cluster = new Cluster();
     cluster.subscribe({
       roles: [asId<RoleName>("dev/eu")],
@@ -243,7 +243,7 @@ describe("operations of ACCEPT", () => {
 });
 
 describe("operations of an operator", () => {
-  it("rescind what is in their way and no more, with a filter of 5 seconds", () => {
+  it("rescind only the offers that they need, with a 5-second filter", () => {
     const { cluster, agentId } = withAgent();
     const other = cluster.agent(OWN);
     cluster.allocate();
@@ -255,12 +255,12 @@ describe("operations of an operator", () => {
     expect(reserved.map(({ resources }) => format(resources)).join()).toContain("(DYNAMIC,dev,op)");
   });
 
-  it("rescind nothing if what they need is free", () => {
+  it("rescind nothing if the resources are free", () => {
     const { cluster, agentId } = withAgent();
     expect(operate(cluster, agentId, "RESERVE", special({ cpus: 1 })).events).toHaveLength(1);
   });
 
-  it("that cannot be cost no offer, and say what there would be", () => {
+  it("rescind nothing when they fail, and report the available resources", () => {
     const { cluster, agentId } = withAgent();
     cluster.allocate();
     const { decision } = operate(cluster, agentId, "RESERVE", special({ cpus: 200 }));
@@ -273,7 +273,7 @@ describe("operations of an operator", () => {
     expect(cluster.state.offers.size).toBe(1);
   });
 
-  it("leave alone what tasks hold", () => {
+  it("cannot use resources that tasks hold", () => {
     const { cluster, agentId } = withAgent();
     cluster.accept([cluster.offer()], [taskSpec("t", agentId, { cpus: 1.5 })]);
     const { decision } = operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
@@ -281,7 +281,7 @@ describe("operations of an operator", () => {
     expect(operate(cluster, agentId, "RESERVE", special({ cpus: 0.5 })).decision.kind).toBe("accepted");
   });
 
-  it("reserve otherwise what the source names", () => {
+  it("change the reservation of the given source", () => {
     const { cluster, agentId } = withAgent();
     operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
     const ops = special({ cpus: 1 }, { stack: [{ type: "DYNAMIC", role: "ops" }] });
@@ -292,7 +292,7 @@ describe("operations of an operator", () => {
     expect(more.decision).toMatchObject({ rejection: { code: "operation-invalid" } });
   });
 
-  it("on an agent that is not there are refused", () => {
+  it("are rejected for an unknown agent", () => {
     const { cluster } = withAgent();
     expect(operate(cluster, asId("nope"), "RESERVE", []).decision).toMatchObject({
       rejection: { code: "agent-unknown", message: "No agent found with specified ID" },
@@ -300,8 +300,8 @@ describe("operations of an operator", () => {
   });
 });
 
-describe("an agent that comes back", () => {
-  it("names its own resources, and what was made of them counts again", () => {
+describe("an agent that reregisters", () => {
+  it("declares its base resources and gets its conversions back", () => {
     const { cluster, agentId } = withAgent();
     operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
     cluster.loseAgent(agentId);
@@ -311,7 +311,7 @@ describe("an agent that comes back", () => {
     expect(textOfTotal(cluster, agentId)).toMatch(/^cpus:2; cpus\(reservations/);
   });
 
-  it("is refused if it has less than what was made of it", () => {
+  it("is rejected if its resources no longer cover its conversions", () => {
     const { cluster, agentId } = withAgent();
     operate(cluster, agentId, "RESERVE", special({ cpus: 1.5 }));
     cluster.loseAgent(agentId);
@@ -326,12 +326,12 @@ describe("an agent that comes back", () => {
     expect(decision).toMatchObject({
       rejection: {
         code: "agent-refused",
-        message: expect.stringContaining("less than what of it is reserved"),
+        message: expect.stringContaining("less than its reserved resources"),
       },
     });
   });
 
-  it("is in a snapshot with what was made of it", () => {
+  it("is restored from a snapshot with its conversions", () => {
     const { cluster, agentId } = withAgent();
     operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
     const restored = decodeSnapshot(encodeSnapshot(cluster.state));

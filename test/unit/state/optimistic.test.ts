@@ -1,5 +1,5 @@
-// Optimistic offers: what is held and not used is shown to others, the first ACCEPT in the log wins, and nobody is
-// offered anything that others use.
+// Optimistic offers: resources that are offered but unused may also be offered to other frameworks. The first ACCEPT in
+// the log wins, and resources in use are never offered.
 import { describe, expect, it } from "vitest";
 import { format } from "../../../src/allocator/index.ts";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
@@ -18,7 +18,7 @@ function clusterWith(optimisticAfterMs: number | null): Cluster {
   return cluster;
 }
 
-/** The first holds the only agent whole; the second has asked for offers as long. */
+/** The first framework holds an offer for the whole of the only agent. The second has waited equally long. */
 function hoarded(optimisticAfterMs: number | null) {
   const cluster = clusterWith(optimisticAfterMs);
   const agentId = cluster.agent(AGENT);
@@ -55,8 +55,8 @@ function reserve(cpus: number, role: string): Conversion {
   };
 }
 
-describe("while they are off, as in Mesos", () => {
-  it("an offer keeps its resources from all others for as long as it is not answered", () => {
+describe("with optimistic offers disabled, as in Mesos", () => {
+  it("an outstanding offer blocks its resources for all other frameworks", () => {
     const { cluster, other } = hoarded(null);
     cluster.wait(3_600_000);
     expect(cluster.allocate()).toEqual([]);
@@ -64,7 +64,7 @@ describe("while they are off, as in Mesos", () => {
   });
 });
 
-it("what an ACCEPT has reserved is not held by others meanwhile, also if it gives it back", () => {
+it("resources that an ACCEPT reserves are not held by others, even if it unreserves them again", () => {
   const { cluster, hoarder, held, other } = hoarded(0);
   cluster.allocate();
   const made = reserve(2, "other");
@@ -73,8 +73,8 @@ it("what an ACCEPT has reserved is not held by others meanwhile, also if it give
   expect(rescinded(effects, hoarder)).toEqual([held.id]);
 });
 
-describe("who has had no offer for the time that the operator has set", () => {
-  it("is shown what another holds, not sooner", () => {
+describe("a framework without an offer for the configured time", () => {
+  it("is offered resources that another holds, but not earlier", () => {
     const { cluster, other } = hoarded(5_000);
     cluster.wait(4_999);
     expect(cluster.allocate()).toEqual([]);
@@ -84,24 +84,24 @@ describe("who has had no offer for the time that the operator has set", () => {
     expect(shown).toMatchObject({ frameworkId: other, role: "other", optimistic: true, resources: AGENT });
   });
 
-  it("is shown it at once if the time is zero", () => {
+  it("gets the offer immediately if the time is zero", () => {
     const { cluster, other } = hoarded(0);
     expect(cluster.allocate()).toMatchObject([{ frameworkId: other, optimistic: true }]);
   });
 
-  it("is shown it once, for as long as it has not answered", () => {
+  it("gets only one such offer until it responds", () => {
     const { cluster } = hoarded(0);
     expect(cluster.allocate()).toHaveLength(1);
     cluster.wait(60_000);
     expect(cluster.allocate()).toEqual([]);
   });
 
-  it("is shown it again when it has declined, after as long again; not while it refuses it", () => {
+  it("gets another the same time after declining, but not while its filter is active", () => {
     const { cluster, other } = hoarded(5_000);
     cluster.wait(5_000);
     cluster.allocate();
     cluster.decline(other, [onlyOfferTo(cluster, other).id], 0);
-    // The hoarder's offer is as old as that itself, and so keeps nobody away any more.
+    // The hoarder's offer is now equally old, so it no longer blocks other frameworks.
     expect(cluster.allocate()).toMatchObject([{ frameworkId: other, optimistic: true }]);
     cluster.decline(other, [onlyOfferTo(cluster, other).id], 20_000);
     cluster.wait(19_999);
@@ -110,7 +110,7 @@ describe("who has had no offer for the time that the operator has set", () => {
     expect(cluster.allocate()).toMatchObject([{ frameworkId: other, optimistic: true }]);
   });
 
-  it("is not shown what tasks use", () => {
+  it("is not offered resources that tasks use", () => {
     const { cluster, held, other } = hoarded(0);
     cluster.accept([held], [taskSpec("t", held.agentId, { cpus: 3 })]);
     cluster.wait(1_000);
@@ -119,7 +119,7 @@ describe("who has had no offer for the time that the operator has set", () => {
     expect(offer === undefined ? "" : format(offer.resources)).toBe("cpus:1; mem:4064");
   });
 
-  it("is shown as much as its least offer needs, of what is free and what others hold together", () => {
+  it("is offered its minimum from free and held resources combined", () => {
     const cluster = clusterWith(10_000);
     cluster.agent(AGENT);
     const hoarder = cluster.subscribe();
@@ -129,7 +129,7 @@ describe("who has had no offer for the time that the operator has set", () => {
       roles: [asId("other")],
       minimums: [{ role: asId("other"), minimum }],
     });
-    // Of the agent half is used and half free for a moment; the hoarder takes it again.
+    // Half of the agent is used and half is briefly free. The hoarder takes the free half again.
     cluster.accept([held], [taskSpec("t", held.agentId, { cpus: 2 })]);
     cluster.wait(10_000);
     cluster.allocate();
@@ -140,7 +140,7 @@ describe("who has had no offer for the time that the operator has set", () => {
     expect(offersTo(cluster, other).map(({ resources }) => format(resources))).toEqual(["cpus:4; mem:4096"]);
   });
 
-  it("takes nothing from anybody: shares and what is free are as they were", () => {
+  it("does not change shares or free resources", () => {
     const { cluster, agentId, hoarder } = hoarded(0);
     const before = structuredClone(cluster.state.allocator.roles.get(asId("other"))?.allocated);
     cluster.allocate();
@@ -150,8 +150,8 @@ describe("who has had no offer for the time that the operator has set", () => {
   });
 });
 
-describe("an offer that is not answered for that time", () => {
-  it("keeps its resources from one other in each cycle no more, though that one has other offers", () => {
+describe("an offer that is outstanding for the configured time", () => {
+  it("is also made to one other framework per cycle, even if that framework has other offers", () => {
     const cluster = clusterWith(5_000);
     cluster.agent(AGENT);
     const hoarder = cluster.subscribe();
@@ -181,7 +181,7 @@ describe("the first ACCEPT in the log wins", () => {
     expect(cluster.framework(hoarder).tasks.size).toBe(0);
   });
 
-  it("the hoarder wakes first: who was shown its resources loses them", () => {
+  it("if the hoarder accepts first, the optimistic offers are rescinded", () => {
     const { cluster, agentId, hoarder, held, other } = hoarded(1_000);
     cluster.wait(1_000);
     cluster.allocate();
@@ -191,7 +191,7 @@ describe("the first ACCEPT in the log wins", () => {
     expect(cluster.task(hoarder, "first").state).toBe("TASK_STAGING");
   });
 
-  it("an ACCEPT that uses nothing costs nobody an offer", () => {
+  it("an ACCEPT that uses nothing rescinds no offers", () => {
     const { cluster, other, held } = hoarded(0);
     cluster.allocate();
     const effects = cluster.accept([onlyOfferTo(cluster, other)], []);
@@ -199,7 +199,7 @@ describe("the first ACCEPT in the log wins", () => {
     expect(cluster.state.offers.has(held.id)).toBe(true);
   });
 
-  it("of an agent of which several hold parts, the one that has left its offer unanswered longest loses it", () => {
+  it("if several frameworks hold parts of an agent, the oldest offer is rescinded", () => {
     const cluster = clusterWith(1_000);
     cluster.agent(AGENT);
     const first = cluster.subscribe();
@@ -220,7 +220,7 @@ describe("the first ACCEPT in the log wins", () => {
     expect(rescinded(effects, second)).not.toContain(younger.id);
   });
 
-  it("a reservation that an operator makes of what is merely shown costs the offers that show it", () => {
+  it("an operator's reservation rescinds the optimistic offers that contain the resources", () => {
     const { cluster, agentId, held, other, hoarder } = hoarded(0);
     cluster.allocate();
     const shown = onlyOfferTo(cluster, other);
@@ -231,7 +231,7 @@ describe("the first ACCEPT in the log wins", () => {
 });
 
 describe("quotas", () => {
-  it("count optimistic offers: a role is shown no more than its limit leaves", () => {
+  it("count optimistic offers against a role's limit", () => {
     const { cluster, other } = hoarded(0);
     const quota = { guarantees: [], limits: [["cpus", 1_000] as const] };
     cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
@@ -249,7 +249,7 @@ describe("quotas", () => {
     expect(cpus).toEqual([1_000]);
   });
 
-  it("are not exceeded by what was shown before optimistic offers were switched off: all of it ends", () => {
+  it("are not exceeded when optimistic offers are disabled, because all of them are rescinded", () => {
     const { cluster, other } = hoarded(0);
     const quota = { guarantees: [], limits: [["cpus", 4_000] as const] };
     cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
@@ -265,7 +265,7 @@ describe("quotas", () => {
     expect(onlyOfferTo(cluster, other)).not.toHaveProperty("optimistic");
   });
 
-  it("end all optimistic offers when they change", () => {
+  it("rescind all optimistic offers when they change", () => {
     const { cluster, other } = hoarded(0);
     cluster.allocate();
     const shown = onlyOfferTo(cluster, other);
@@ -280,7 +280,7 @@ describe("quotas", () => {
 });
 
 describe("a restored state", () => {
-  it("knows optimistic offers and who has waited since when", () => {
+  it("retains optimistic offers and wait times", () => {
     const { cluster, agentId, held, hoarder, other } = hoarded(5_000);
     cluster.wait(5_000);
     cluster.allocate();
@@ -295,7 +295,7 @@ describe("a restored state", () => {
 });
 
 describe("why", () => {
-  it("says who holds an agent, since when, and when that is shown to others", () => {
+  it("reports which framework holds an agent, since when, and when the resources will be offered to others", () => {
     const { cluster, hoarder, other } = hoarded(5_000);
     cluster.wait(2_000);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other });
@@ -309,7 +309,7 @@ describe("why", () => {
     expect(report?.agents[0]?.verdict.kind).toBe("closed");
   });
 
-  it("says that the next cycle shows it what another holds", () => {
+  it("reports that the next cycle makes an optimistic offer", () => {
     const { cluster, other } = hoarded(5_000);
     cluster.wait(5_000);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other }, scalars({ cpus: 4 }));
@@ -319,7 +319,7 @@ describe("why", () => {
     });
   });
 
-  it("says nothing of it while they are off", () => {
+  it("omits optimistic offers while they are disabled", () => {
     const { cluster, other } = hoarded(null);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other });
     expect(report?.roles?.[0]).not.toHaveProperty("waiting");

@@ -1,4 +1,4 @@
-// The bound on packed bytes is never below what packing gives.
+// The size bound is never below the actual packed size.
 
 import { expect, test } from "vitest";
 import { packedBytesAtMost } from "../../../src/state/codec/packed-size.ts";

@@ -1,5 +1,4 @@
-// The operator's settings about offers as facts of the log: a leader brings its own, the state holds them, snapshots and
-// entries keep them, and logs of formats that knew none go by the defaults.
+// The offer policy in the log: each leader records its own, the state holds it, and snapshots and entries preserve it.
 
 import { describe, expect, it } from "vitest";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
@@ -24,7 +23,7 @@ import { fc } from "../../support/seeded.ts";
 import { Cluster, scalars } from "./cluster.ts";
 import { clusterAfter, steps } from "./random-commands.ts";
 
-/** Each setting is otherwise than by default: a new one is to be added here. */
+/** Every setting differs from its default. Add new settings here. */
 const OTHER: Policy = {
   minimum: [{ cpus: 500, mem: 64_000 }],
   fairShareExcluded: new Set(["gpus", "disk"]),
@@ -63,7 +62,7 @@ function stateAfter(events: readonly Event[]) {
 }
 
 describe("a new leader", () => {
-  it("says which settings are not as they were, and none if all are", () => {
+  it("records only the settings that changed", () => {
     const cluster = new Cluster();
     expect(lead(cluster, "m1", DEFAULT_POLICY).map(({ kind }) => kind)).toEqual(["LeaderElected"]);
     const changed = lead(cluster, "m1", policyOf({ roleSorter: "random", whitelist: new Set(["b", "a"]) }));
@@ -76,7 +75,7 @@ describe("a new leader", () => {
     ).toHaveLength(1);
   });
 
-  it("brings its own, whatever the last one's were: settings that it does not give are as by default again", () => {
+  it("replaces the previous leader's policy and resets omitted settings to their defaults", () => {
     const cluster = new Cluster();
     lead(cluster, "m1", OTHER);
     expect(cluster.state.policy).toEqual(OTHER);
@@ -84,7 +83,7 @@ describe("a new leader", () => {
     expect(cluster.state.policy).toEqual({ ...DEFAULT_POLICY, offerTimeoutMs: 1 });
   });
 
-  it("of whom nobody knows what is set leaves what the log says", () => {
+  it("without a policy leaves the logged one in effect", () => {
     const cluster = new Cluster();
     cluster.setPolicy(OTHER);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
@@ -92,8 +91,8 @@ describe("a new leader", () => {
   });
 });
 
-describe("what is set", () => {
-  it("about GPUs holds at once for the frameworks that are there, and for those that come", () => {
+describe("a policy change", () => {
+  it("to GPU filtering applies immediately to existing and new frameworks", () => {
     const cluster = new Cluster();
     const before = cluster.subscribe();
     cluster.agent(scalars({ cpus: 2, gpus: 1, mem: 256 }));
@@ -111,7 +110,7 @@ describe("what is set", () => {
 });
 
 describe("a log", () => {
-  it("holds all that offers were made by: from any state that is rebuilt, the next offers are those that were made", () => {
+  it("contains all allocation inputs: every rebuilt state produces the offers that were logged next", () => {
     fc.assert(
       fc.property(steps, fc.array(policies, { minLength: 1, maxLength: 3 }), (all, given) => {
         const cluster = new Cluster();
@@ -128,8 +127,8 @@ describe("a log", () => {
 });
 
 /**
- * Every cycle of the log is decided once more from the state before it, and compared.
- * @returns how many offers there were, with the inverse ones, whose ids come from the same counter
+ * Decides every logged allocation cycle again from the preceding state and compares the results.
+ * @returns the number of offers, including inverse offers, which share the id counter
  */
 function offersMadeAgain(cluster: Cluster): number {
   const state = createClusterState();
@@ -149,7 +148,7 @@ function offersMadeAgain(cluster: Cluster): number {
 }
 
 describe("settings", () => {
-  it("are all told apart, recorded and restored", () => {
+  it("are each detected as changed, recorded and restored", () => {
     const changes = policyChanges(DEFAULT_POLICY, OTHER);
     expect(Object.keys(changes).sort()).toEqual(Object.keys(DEFAULT_POLICY).sort());
     expect(withChanges(DEFAULT_POLICY, changes)).toEqual(OTHER);
@@ -176,7 +175,7 @@ describe("settings", () => {
     );
   });
 
-  it("of a snapshot tell an empty whitelist from none", () => {
+  it("in a snapshot distinguish an empty whitelist from none", () => {
     const cluster = new Cluster();
     cluster.setPolicy({ whitelist: new Set() });
     const restored = decodeSnapshot(encodeSnapshot(cluster.state));
@@ -184,7 +183,7 @@ describe("settings", () => {
     expect(restored.value.policy.whitelist).toEqual(new Set());
   });
 
-  it("that are as by default leave a snapshot's bytes as they were before there were any", () => {
+  it("at their defaults add no bytes to a snapshot", () => {
     const cluster = new Cluster();
     const before = digestOf(encodeSnapshot({ ...cluster.state, eventCount: 0 }));
     cluster.setPolicy(OTHER);
@@ -193,7 +192,7 @@ describe("settings", () => {
     expect(digestOf(encodeSnapshot({ ...cluster.state, eventCount: 0 }))).toBe(before);
   });
 
-  it("that nobody knows are an error, not a guess", () => {
+  it("that are unknown cause an error", () => {
     const event = { kind: "PolicyChanged", changes: { moonPhase: 1 } } as never;
     expect(() => stateAfter([event])).toThrow("unknown setting");
   });

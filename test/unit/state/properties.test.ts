@@ -1,5 +1,5 @@
-// What holds for every history: invariants after each event, the same state from the log as from the commands, from a
-// snapshot at any point, and from an Immer draft; and that deciding changes nothing.
+// Properties of every history: the invariants hold after each event; replay, snapshot restore and Immer drafts all give
+// the same state; and `decide` has no side effects.
 
 import { describe, expect, it } from "vitest";
 import { inspect, replay } from "../../../src/debugger/replay.ts";
@@ -33,7 +33,7 @@ describe("every history", () => {
     );
   });
 
-  it("gives the same digest when it is restored from a snapshot at any point and goes on", () => {
+  it("gives the same digest when it continues from a snapshot taken at any point", () => {
     fc.assert(
       fc.property(steps, fc.nat(), (all, point) => {
         const whole = clusterAfter(all);
@@ -49,7 +49,7 @@ describe("every history", () => {
     );
   });
 
-  it("gives the same digest on an Immer draft, and leaves the states before as they were", () => {
+  it("gives the same digest on an Immer draft and leaves earlier states unchanged", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const cluster = clusterAfter(all);
@@ -68,7 +68,7 @@ describe("every history", () => {
       fc.property(steps, (all) => {
         const cluster = new Cluster();
         cluster.onDecide = (decideAgain, first) => {
-          // Before the digest, for that makes texts of statuses in bytes.
+          // Check before computing the digest, which compacts statuses to strings.
           expect(decideAgain()).toEqual(first);
           const before = digest(cluster.state);
           decideAgain();
@@ -80,7 +80,7 @@ describe("every history", () => {
     );
   });
 
-  it("has no deadline that becomes an event before it is said to have passed", () => {
+  it("produces no expiry events unless hasExpired is true", () => {
     const later = fc.nat({ max: 700_000 });
     fc.assert(
       fc.property(steps, later, fc.option(fc.nat({ max: 10_000 })), (all, waitMs, offerTimeoutMs) => {
@@ -95,7 +95,7 @@ describe("every history", () => {
     );
   });
 
-  it("lets no task live again after a terminal state that its agent reported", () => {
+  it("never revives a task after its agent reported a terminal state", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const state = createClusterState();

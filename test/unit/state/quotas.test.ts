@@ -1,4 +1,4 @@
-// Quotas of roles: what is refused, what counts, and what an operator's change does to offers.
+// Role quotas: validation, consumption, and the effect of a change on offers.
 
 import { describe, expect, it } from "vitest";
 import { asId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -65,7 +65,7 @@ function withAgents(cpus: readonly number[], roles: readonly string[]): Cluster 
 }
 
 describe("UPDATE_QUOTA", () => {
-  it("limits what is offered to a role and to those below it", () => {
+  it("limits the offers to a role and its descendants", () => {
     const cluster = withAgents([4, 4], ["dev", "dev/x", "web"]);
     set(cluster, quota("dev", { cpus: 3 }));
     cluster.allocate();
@@ -74,14 +74,14 @@ describe("UPDATE_QUOTA", () => {
     expect(web).toBe(5);
   });
 
-  it("holds back what others are guaranteed", () => {
+  it("holds back resources that are guaranteed to other roles", () => {
     const cluster = withAgents([4], ["web"]);
     set(cluster, quota("dev", {}, { cpus: 3 }));
     cluster.allocate();
     expect(offered(cluster)).toEqual({ web: 1 });
   });
 
-  it("rescinds the oldest offers by which a role exceeds its new limit, and no more", () => {
+  it("rescinds only the oldest offers that exceed a role's new limit", () => {
     const cluster = withAgents([1, 1, 1, 1], ["dev"]);
     const before = cluster.allocate();
     const effects = set(cluster, quota("dev", { cpus: 2 }));
@@ -94,7 +94,7 @@ describe("UPDATE_QUOTA", () => {
     expect(offered(cluster)).toEqual({ dev: 2 });
   });
 
-  it("rescinds what is needed for a guarantee, and not the offers that serve it", () => {
+  it("rescinds the offers needed for a guarantee, but not those that count toward it", () => {
     const cluster = withAgents([1, 1, 1, 1], ["dev", "web"]);
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 2, web: 2 });
@@ -105,7 +105,7 @@ describe("UPDATE_QUOTA", () => {
     expect(offered(cluster)).toEqual({ dev: 3, web: 1 });
   });
 
-  it("rescinds nothing for a guarantee that is free or held already", () => {
+  it("rescinds nothing if the guarantee is already free or allocated", () => {
     const cluster = withAgents([1, 1], ["dev", "web"]);
     cluster.allocate();
     cluster.agent(scalars({ cpus: 1, mem: 64 }));
@@ -113,7 +113,7 @@ describe("UPDATE_QUOTA", () => {
     expect(told(set(cluster, quota("web", { cpus: 1 }, { cpus: 1 })))).toEqual([]);
   });
 
-  it("is refused below what is consumed without offers, unless it is forced", () => {
+  it("rejects a limit below current consumption, excluding offers, unless forced", () => {
     const cluster = withAgents([4], ["dev"]);
     const [offer] = cluster.allocate();
     if (offer === undefined) throw new Error("no offer");
@@ -127,7 +127,7 @@ describe("UPDATE_QUOTA", () => {
     expect(offered(cluster)).toEqual({});
   });
 
-  it("is refused when more is guaranteed than the cluster has, unless it is forced", () => {
+  it("rejects guarantees above the cluster's capacity unless forced", () => {
     const cluster = withAgents([2, 2], ["dev"]);
     set(cluster, quota("web", {}, { cpus: 3 }));
     expect(refused(cluster, quota("dev", {}, { cpus: 2 }))).toBe(
@@ -136,21 +136,21 @@ describe("UPDATE_QUOTA", () => {
     force(cluster, quota("dev", {}, { cpus: 2 }));
   });
 
-  it("of something else is not refused for what is overcommitted already", () => {
+  it("is not rejected because a different resource is already overcommitted", () => {
     const cluster = withAgents([2], ["dev"]);
     force(cluster, quota("web", {}, { cpus: 9 }));
     set(cluster, quota("dev", { mem: 10 }), quota("web", {}, { cpus: 8 }));
     expect(refused(cluster, quota("dev", {}, { cpus: 1 }))).toContain("total quota guarantees 'cpus:9'");
   });
 
-  it("of a role that comes twice is the last one", () => {
+  it("uses the last entry if a role appears twice", () => {
     const cluster = withAgents([4], ["dev"]);
     set(cluster, quota("dev", { cpus: 1 }), quota("dev", { cpus: 2 }));
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 2 });
   });
 
-  it("without amounts keeps the role on record; REMOVE_QUOTA does not", () => {
+  it("without amounts retains the role's quota entry, unlike REMOVE_QUOTA", () => {
     const cluster = withAgents([4], ["dev"]);
     set(cluster, quota("gone", { cpus: 1 }), quota("dev", { cpus: 1 }), quota("*", { cpus: 1 }));
     set(cluster, quota("dev", {}));
@@ -167,11 +167,11 @@ describe("UPDATE_QUOTA", () => {
     expect([...restored.value.allocator.quotas.keys()].sort()).toEqual(["*", "dev"]);
   });
 
-  it("of nothing changes nothing, and there is a bound to how many there are", () => {
+  it("is a no-op when empty, and limits the number of quotas", () => {
     const cluster = new Cluster();
     expect(cluster.try({ kind: "update-quotas", quotas: [], force: false }).events).toEqual([]);
     set(cluster, ...Array.from({ length: QUOTAS_MAX }, (_, n) => quota(`r${n}`, { cpus: 1 })));
-    expect(refused(cluster, quota("one-more", { cpus: 1 }))).toContain(`more than ${QUOTAS_MAX} roles`);
+    expect(refused(cluster, quota("one-more", { cpus: 1 }))).toContain(`At most ${QUOTAS_MAX} roles`);
     set(cluster, quota("r0", { cpus: 2 }));
   });
 });
@@ -185,14 +185,14 @@ describe("SET_QUOTA", () => {
       force: forced,
     }) as const;
 
-  it("limits a role to what it guarantees", () => {
+  it("sets a role's limits to its guarantees", () => {
     const cluster = withAgents([4], ["dev", "web"]);
     cluster.do(ask("dev", 1));
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 1, web: 3 });
   });
 
-  it("is for roles without a quota, and looks at the capacity unless it is forced", () => {
+  it("requires a role without a quota and checks capacity unless forced", () => {
     const cluster = withAgents([4], ["dev"]);
     expect(rejection(cluster, ask("dev", 5))).toMatch(/^quota-beyond-capacity: Not enough available/);
     cluster.do(ask("dev", 5, true));
@@ -202,8 +202,8 @@ describe("SET_QUOTA", () => {
   });
 });
 
-describe("quotas of roles below others", () => {
-  it("are limited by those above", () => {
+describe("quotas of nested roles", () => {
+  it("are limited by their ancestors", () => {
     const cluster = withAgents([8], []);
     set(cluster, quota("a", { cpus: 4 }), quota("a/b/c", { cpus: 4, mem: 5 }));
     expect(refused(cluster, quota("a/b", { cpus: 5 }))).toBe(
@@ -213,7 +213,7 @@ describe("quotas of roles below others", () => {
     set(cluster, quota("a", { cpus: 3 }), quota("a/b/c", { cpus: 3 }));
   });
 
-  it("guarantee together no more than the role above, if that has a guarantee, or its limit", () => {
+  it("cannot together guarantee more than the parent's guarantee or limit", () => {
     const cluster = withAgents([8], []);
     set(cluster, quota("a/x", {}, { cpus: 2 }), quota("a/y/z", {}, { cpus: 2 }), quota("a", {}, { mem: 8 }));
     expect(refused(cluster, quota("a", {}, { cpus: 3 }))).toBe(
@@ -224,7 +224,7 @@ describe("quotas of roles below others", () => {
     expect(refused(cluster, quota("a/x", {}, { cpus: 2.5 }))).toContain("guaranteed cpus:4.5 together");
   });
 
-  it("count once in what the cluster must have", () => {
+  it("count once against the cluster's capacity", () => {
     const cluster = withAgents([4], []);
     set(cluster, quota("a", {}, { cpus: 4 }), quota("a/x", {}, { cpus: 4 }));
     expect(refused(cluster, quota("b", {}, { cpus: 1 }))).toContain("guarantees 'cpus:5'");
@@ -236,7 +236,7 @@ describe("for any quotas", () => {
   const anyLimit = fc.option(fc.integer({ min: 0, max: 9 }), { nil: undefined });
   const anyQuotas = fc.tuple(...ROLES.map(() => anyLimit));
 
-  it("no role is ever offered more than its limit and those above leave, before or after a change", () => {
+  it("offers never exceed the limit of a role or its ancestors, before or after a change", () => {
     fc.assert(
       fc.property(anyQuotas, anyQuotas, fc.integer({ min: 1, max: 6 }), (first, second, agents) => {
         const cluster = withAgents(

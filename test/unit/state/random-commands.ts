@@ -1,4 +1,4 @@
-// Random but sensible streams of commands: they name things that exist most of the time.
+// Generates random but plausible command sequences that mostly refer to existing objects.
 
 import {
   add,
@@ -36,7 +36,7 @@ import {
   taskSpec,
 } from "./cluster.ts";
 
-/** A number picks one of what there is at that time. */
+/** Each number selects among the objects that exist at that point. */
 export interface Step {
   readonly what: number;
   readonly a: number;
@@ -60,7 +60,7 @@ const STATES: readonly TaskStateName[] = [
   "TASK_FAILED",
 ];
 
-/** Some above others, and one whose role above is nobody's. */
+/** Includes nested roles and a role whose parent has no framework. */
 const ROLES = ["dev", "dev/web", "ops/night", "dev/web/canary"] as const;
 
 function roleName(n: number): RoleName {
@@ -72,7 +72,7 @@ function nth<Item>(items: Iterable<Item>, index: number): Item | undefined {
   return all.length === 0 ? undefined : all[index % all.length];
 }
 
-/** A cluster with something in it, after these steps. */
+/** Returns a populated cluster after the given steps. */
 export function clusterAfter(all: readonly Step[], cluster = new Cluster()): Cluster {
   begin(cluster);
   for (const step of all) take(cluster, step);
@@ -85,7 +85,7 @@ export function begin(cluster: Cluster): void {
   for (const seed of [0, 1, 2]) register(cluster, seed + 1);
 }
 
-/** Carries out a step; one that has nothing to work on passes time. */
+/** Runs a step. A step with nothing to act on advances time instead. */
 export function take(cluster: Cluster, { what, a, b, c }: Step): void {
   cluster.wait(c % 4 === 0 ? 0 : c % 3_000);
   for (const [below, action] of ACTIONS) {
@@ -161,7 +161,7 @@ function domainOf(a: number): FaultDomain {
   return { region, zone: `${region}-1` };
 }
 
-/** None at times, and always under a leader that has none: that would not admit it. */
+/** Sometimes null, and always null if the leader has no domain, because it would reject the agent. */
 function regionFor({ state }: Cluster, a: number): string | null {
   return state.leader?.domain === undefined || a % 3 === 2 ? null : domainOf(a).region;
 }
@@ -194,12 +194,12 @@ function groupOf(tasks: readonly TaskSpec[], b: number): Operation {
   return launchGroup(tasks, pod, { executor: { ...pod, limitsEachTask: b % 2 === 0 } });
 }
 
-/** What is shared among them, now and then. */
+/** Occasionally returns the shared volumes among the resources. */
 function volumesOf(there: Resources, n: number): Resources {
   return n % 3 === 0 ? [] : there.filter(({ meta }) => meta.includes('"shared"'));
 }
 
-/** Of a volume that is there, by what is reserved as it is; null if there is none. */
+/** Resizes an existing volume using disk with the same reservation. Returns null if there is no volume. */
 function resizeSome(there: Resources, b: number): Conversion | null {
   const volume = there.find(({ meta }) => meta.includes("persistence"));
   if (volume?.value.kind !== "scalar") return null;
@@ -219,7 +219,7 @@ function resizeSome(there: Resources, b: number): Conversion | null {
   };
 }
 
-/** Reserves some of what is there, or undoes or makes a volume of what is reserved, as far as it is possible. */
+/** Reserves some resources, or unreserves reserved ones or creates a volume on them, where possible. */
 function convertSome(role: RoleName, there: Resources, b: number, c: number): Conversion {
   const stack = [{ type: "DYNAMIC", role, principal: `p${c % 2}` }];
   const reserved = JSON.stringify({ name: "", type: "SCALAR", reservations: stack });
@@ -260,7 +260,7 @@ function operate(cluster: Cluster, a: number, b: number, c: number): void {
   });
 }
 
-/** As the edge makes it of a call in protobuf; bytes of all values are in it. */
+/** Returns a stand-in for an encoded TaskInfo that covers the range of byte values. */
 function encodedWire(id: string): EncodedMessage {
   return `\n\u0004name\u0012${id}\u0000\u007f\u0080\u00ff` as EncodedMessage;
 }
@@ -313,7 +313,7 @@ function loseAgent(cluster: Cluster, a: number): void {
   if (agent?.connection.kind === "connected") cluster.loseAgent(agent.id);
 }
 
-/** It has forgotten some tasks, may remember some that the cluster does not know, and may have grown. */
+/** The agent reregisters with some tasks missing, possibly with unknown tasks, and possibly with more resources. */
 function returnAgent(cluster: Cluster, a: number, b: number, c: number): void {
   const away = [...cluster.state.agents.values()].filter(({ connection }) => connection.kind !== "connected");
   const agent = nth(away.length === 0 ? cluster.state.agents.values() : away, a);
@@ -333,7 +333,7 @@ function returnAgent(cluster: Cluster, a: number, b: number, c: number): void {
   }
   const resources = b % 5 === 0 ? add(agent.spec.resources, scalars({ cpus: 1 })) : agent.spec.resources;
   const rack = b % 7 === 0 ? `r${c % 3}` : (agent.spec.attributes.rack ?? null);
-  // It may be refused: what it says of tasks that had ended is made up.
+  // The registration may be rejected, because its reports about terminated tasks are made up.
   const holder = c % 13 === 0 ? "agent:other" : (agent.holder ?? (b % 4 === 0 ? "agent:own" : null));
   cluster.tryRegister(resources, tasks, agent.id, executors, regionFor(cluster, b), rack, holder);
 }
@@ -359,7 +359,7 @@ function lead(cluster: Cluster, a: number, b: number, c: number): void {
   for (const _framework of cluster.state.frameworks) returnFramework(cluster, a++, b);
 }
 
-/** What an operator says of one agent; refused in part. */
+/** An operator action on one agent. Some are rejected. */
 function changeDuty(cluster: Cluster, a: number, b: number, c: number): void {
   const agentId = nth(cluster.state.agents.keys(), a);
   if (agentId === undefined) return;
@@ -370,7 +370,7 @@ function changeDuty(cluster: Cluster, a: number, b: number, c: number): void {
   else cluster.try({ kind: "mark-agent-gone", agentId });
 }
 
-/** All agents are on one machine; another is there too. */
+/** All agents are on one machine. The schedule has a second machine too. */
 function maintain(cluster: Cluster, a: number, b: number): void {
   if (b % 5 === 0) answerInverse(cluster, a, b);
   const machines = [{ hostname: a % 3 === 0 ? agentSpec().hostname : "other" }];
@@ -392,14 +392,14 @@ function answerInverse(cluster: Cluster, a: number, b: number): void {
   cluster.do({ kind: "answer-inverse-offers", frameworkId, offerIds: [offerId], status, refuseMs });
 }
 
-/** Mostly what makes absent agents unreachable; at times so long that these are forgotten. */
+/** Usually advances far enough to make disconnected agents unreachable, and sometimes far enough to remove them. */
 function expire(cluster: Cluster, a: number): void {
   cluster.wait(a % 9 === 0 ? 15 * 24 * 3_600_000 : 60_000 + (a % 30_000));
   setPolicy(cluster, a);
   cluster.do({ kind: "expire" });
 }
 
-/** Some settings otherwise than by default, in turn none. */
+/** Alternates between some non-default settings and the defaults. */
 function setPolicy(cluster: Cluster, a: number): void {
   cluster.setPolicy({
     offerTimeoutMs: a % 2 === 0 ? 5_000 : null,
@@ -425,7 +425,7 @@ function reweigh(cluster: Cluster, a: number, b: number): void {
   cluster.do({ kind: "update-weights", weights, askedBy: "ops" });
 }
 
-/** Masters of before know no tokens. */
+/** Older formats do not support tokens. */
 function changeTokens(cluster: Cluster, a: number, b: number): void {
   const token = nth(cluster.state.tokens.values(), b);
   if (token !== undefined && a % 3 === 0) {
@@ -436,7 +436,7 @@ function changeTokens(cluster: Cluster, a: number, b: number): void {
   cluster.try({ kind: "create-token", token: fresh, lifeMs: b % 2 === 0 ? null : a, askedBy: "ops" });
 }
 
-/** Masters of before know no certificates. */
+/** Older formats do not support certificates. */
 function changeCertificates(cluster: Cluster, a: number, b: number): void {
   const { certificates, agents } = cluster.state;
   const agentId = nth(agents.keys(), b);
@@ -448,7 +448,7 @@ function changeCertificates(cluster: Cluster, a: number, b: number): void {
   else cluster.do({ kind: "note-certificate", certificate: fresh });
 }
 
-/** Masters of before know no stores. Half of what is expected is wrong. */
+/** Older formats do not support stores. Half of the version preconditions are wrong. */
 function changeStores(cluster: Cluster, a: number, b: number, c: number): void {
   const { stores, frameworks } = cluster.state;
   const store = { owner: ["", "web"][a % 2] ?? "", name: ["apps", "jobs"][b % 2] ?? "" };
@@ -475,7 +475,7 @@ function changeStores(cluster: Cluster, a: number, b: number, c: number): void {
   });
 }
 
-/** Other roles, constraints that all agents or none of them satisfy, or a least offer that not all reach. */
+/** Changes the roles, sets constraints that all or no agents satisfy, or sets a minimum that only some agents meet. */
 function updateFramework(cluster: Cluster, a: number, b: number): void {
   const framework = nth(cluster.state.frameworks.values(), a);
   if (framework?.connection.kind !== "connected") return;
@@ -493,7 +493,7 @@ function updateFramework(cluster: Cluster, a: number, b: number): void {
   });
 }
 
-/** Some of them are refused: that is what is promised too. */
+/** Some updates are rejected, which tests the validation too. */
 function requota(cluster: Cluster, a: number, b: number, c: number): void {
   if (c % 5 === 0) {
     cluster.try({ kind: "remove-quota", role: roleName(a) });

@@ -1,4 +1,4 @@
-// Regions and domains: which agents a leader admits, which of them are remote, and what follows from it.
+// Fault domains: which agents a leader admits, which are remote, and how remote agents are offered.
 import { describe, expect, it } from "vitest";
 import { asId, asMillis, asTerm } from "../../../src/kernel/ids.ts";
 import type { Settings } from "../../../src/state/commands.ts";
@@ -39,14 +39,14 @@ function attempt(cluster: Cluster, region: string | null, over: Partial<Settings
 }
 
 describe("an agent with a domain", () => {
-  it("is not admitted by a leader without one, and may try again", () => {
+  it("is not admitted by a leader without a domain, but may retry", () => {
     const rejection = attempt(new Cluster(), "eu");
     expect(rejection?.code).toBe("agent-not-admitted");
     expect(rejection?.message).toContain("the leading master has none");
     expect(attempt(led({ domain: US }), "eu")).toBeNull();
   });
 
-  it("in another region than the leader is offered to frameworks that are region-aware, and to no others", () => {
+  it("in a different region from the leader is offered only to region-aware frameworks", () => {
     const cluster = led({ domain: EU });
     const far = cluster.register(undefined, [], null, [], "us").agentId;
     const near = cluster.register(undefined, [], null, [], "eu").agentId;
@@ -60,7 +60,7 @@ describe("an agent with a domain", () => {
     ]);
   });
 
-  it("says why it is not offered", () => {
+  it("is explained by why when it is not offered", () => {
     const cluster = led({ domain: EU });
     cluster.register(undefined, [], null, [], "us");
     const id = subscribe(cluster);
@@ -71,7 +71,7 @@ describe("an agent with a domain", () => {
     });
   });
 
-  it("comes back in another region: its offers are rescinded, and it is local or remote by the new one", () => {
+  it("that reregisters in another region has its offers rescinded and is reclassified", () => {
     const cluster = led({ domain: EU });
     const { agentId } = cluster.register(undefined, [], null, [], "eu");
     const id = subscribe(cluster);
@@ -85,7 +85,7 @@ describe("an agent with a domain", () => {
 });
 
 describe("an agent without a domain", () => {
-  it("is local, whether the leader has one or not", () => {
+  it("is local whether or not the leader has a domain", () => {
     for (const cluster of [new Cluster(), led({ domain: EU })]) {
       cluster.agent();
       subscribe(cluster);
@@ -93,7 +93,7 @@ describe("an agent without a domain", () => {
     }
   });
 
-  it("is not admitted where the masters require one", () => {
+  it("is not admitted if the masters require a domain", () => {
     const over = { requireAgentDomain: true };
     expect(attempt(led({ domain: EU }), null, over)?.code).toBe("agent-not-admitted");
     expect(attempt(led({ domain: EU }), "eu", over)).toBeNull();
@@ -101,7 +101,7 @@ describe("an agent without a domain", () => {
 });
 
 describe("a new leader", () => {
-  it("of another region makes other agents remote, a restored state the same ones", () => {
+  it("in another region changes which agents are remote, also in a restored state", () => {
     const cluster = led({ domain: EU });
     const agentId = cluster.register(undefined, [], null, [], "eu").agentId;
     lead(cluster, { domain: US });
@@ -111,7 +111,7 @@ describe("a new leader", () => {
     expect(restored.ok && restored.value.leader?.domain).toEqual(US);
   });
 
-  it("without a domain takes every agent for local until it registers, and refuses it then", () => {
+  it("without a domain treats every agent as local, then rejects those that reregister with a domain", () => {
     const cluster = led({ domain: EU });
     const agentId = cluster.register(undefined, [], null, [], "us").agentId;
     lead(cluster, {});

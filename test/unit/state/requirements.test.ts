@@ -1,4 +1,4 @@
-// What a framework asks for of offers, through the state: subscribed, updated, restored.
+// A framework's offer requirements across subscription, update and restore.
 import { describe, expect, it } from "vitest";
 import { ConstraintCache, type RoleConstraints } from "../../../src/allocator/index.ts";
 import { asId, asMillis, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -67,13 +67,13 @@ function twoAgents(): Cluster {
 }
 
 describe("offer constraints", () => {
-  it("of a subscription leave other agents out", () => {
+  it("in a subscription exclude other agents", () => {
     const cluster = twoAgents();
     subscribe(cluster, wanting("h2"));
     expect(offered(cluster)).toEqual(["h2 dev"]);
   });
 
-  it("are replaced by an update, which leaves offers that are out", () => {
+  it("are replaced by an update, without rescinding outstanding offers", () => {
     const cluster = twoAgents();
     const id = subscribe(cluster, wanting("h2"));
     offered(cluster);
@@ -86,7 +86,7 @@ describe("offer constraints", () => {
     expect(cluster.framework(id)).not.toHaveProperty("offerConstraints");
   });
 
-  it("stay the same object when they are said again, so that nothing is worked out anew", () => {
+  it("keep their object identity when repeated, so cached results stay valid", () => {
     const cluster = twoAgents();
     const id = subscribe(cluster, wanting("h2"));
     const before = cluster.framework(id).offerConstraints;
@@ -94,7 +94,7 @@ describe("offer constraints", () => {
     expect(cluster.framework(id).offerConstraints).toBe(before);
   });
 
-  it("for roles that the framework is not in have no effect, until it is", () => {
+  it("have no effect for a role until the framework has it", () => {
     const cluster = twoAgents();
     const id = subscribe(cluster, wanting("h2", ops));
     expect(offered(cluster)).toEqual(["h1 dev", "h2 dev"]);
@@ -121,14 +121,14 @@ describe("offer constraints", () => {
     expect(decisions[0]).toMatchObject({ events: [{ kind: "OffersMade", offers: [{ role: "dev" }] }] });
   });
 
-  it("take agents of an older log by their hostname and attributes as texts", () => {
+  it("match agents from an older log by hostname and text attributes", () => {
     const cluster = new Cluster();
     cluster.agent(scalars({ cpus: 1, mem: 64 }));
     subscribe(cluster, wanting("host"));
     expect(offered(cluster)).toEqual(["host dev"]);
   });
 
-  it("are named in the answer to why, with the value that failed", () => {
+  it("appear in the why report, with the value that failed", () => {
     const cluster = twoAgents();
     const frameworkId = subscribe(cluster, wanting("h2"));
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId });
@@ -142,15 +142,15 @@ describe("offer constraints", () => {
   });
 });
 
-describe("least amounts of an offer", () => {
-  it("are the cluster's, by its settings", () => {
+describe("minimum offer sizes", () => {
+  it("default to the cluster's setting", () => {
     const cluster = twoAgents();
     subscribe(cluster);
     expect(offered(cluster, { minimum: [{ cpus: 3_000 }] })).toEqual([]);
     expect(offered(cluster, { minimum: [] })).toEqual(["h1 dev", "h2 dev"]);
   });
 
-  it("are a framework's own in a role that has some", () => {
+  it("can be overridden per role by a framework", () => {
     const cluster = twoAgents();
     subscribe(cluster, undefined, { minimums: [{ role: dev, minimum: [{ cpus: 3_000 }] }] });
     expect(offered(cluster)).toEqual([]);
@@ -160,7 +160,7 @@ describe("least amounts of an offer", () => {
 });
 
 describe("a whitelist of hosts", () => {
-  it("keeps the agents of others from everybody, also when it has changed, and is the reason that why gives", () => {
+  it("excludes other hosts' agents, also after a change, and appears in the why report", () => {
     const cluster = twoAgents();
     const frameworkId = subscribe(cluster);
     expect(offered(cluster, { whitelist: new Set(["h2"]) })).toEqual(["h2 dev"]);
@@ -170,7 +170,7 @@ describe("a whitelist of hosts", () => {
     expect(offered(cluster, { whitelist: null })).toEqual(["h1 dev", "h2 dev"]);
   });
 
-  it("that is empty admits nobody", () => {
+  it("that is empty excludes every agent", () => {
     const cluster = twoAgents();
     subscribe(cluster);
     expect(offered(cluster, { whitelist: new Set() })).toEqual([]);
@@ -178,7 +178,7 @@ describe("a whitelist of hosts", () => {
 });
 
 describe("random sorters", () => {
-  it("draw the same in a state that was restored from a snapshot: the seed is in the log", () => {
+  it("give the same order after a restore, because the seed comes from the log", () => {
     const random: Partial<Policy> = { roleSorter: "random", frameworkSorter: "random" };
     const cluster = new Cluster();
     for (let number = 0; number < 40; number++) register(cluster, `h${number}`);
@@ -227,7 +227,7 @@ describe("an update of a framework", () => {
     });
   });
 
-  it("may not suppress roles that it is not in, and comes from a framework that is connected", () => {
+  it("cannot suppress roles that the framework does not have, and requires a connected framework", () => {
     const cluster = twoAgents();
     const id = subscribe(cluster);
     expect(cluster.try(update(id, {}, { suppressedRoles: [ops] })).decision).toMatchObject({
@@ -246,8 +246,8 @@ describe("an update of a framework", () => {
   });
 });
 
-describe("a framework that asks for something in very many roles", () => {
-  it("is read once in a cycle, not once for each of them", () => {
+describe("a framework with requirements in very many roles", () => {
+  it("has them read once per cycle, not once per role", () => {
     const cluster = new Cluster();
     const roles = Array.from({ length: 200 }, (_, number) => asId<RoleName>(`r${number}`));
     const frameworkId = subscribe(cluster, [], { roles });

@@ -1,4 +1,4 @@
-// What refusals take of memory after a restart: there may be one of each framework for each agent.
+// Memory use of filters after a restart. There may be one per framework and agent.
 import { expect, it } from "vitest";
 import { asId, type RoleName } from "../../../src/kernel/ids.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
@@ -6,7 +6,7 @@ import { Cluster, scalars } from "./cluster.ts";
 
 const HOUR_MS = 3_600_000;
 
-it("filters that are restored share one list of resources with their agent, as those do that were made here", () => {
+it("restored filters share their agent's resource list, like newly created ones", () => {
   const cluster = new Cluster();
   for (let number = 0; number < 5; number++) cluster.subscribe({ roles: [asId<RoleName>("dev")] });
   for (let number = 0; number < 3; number++) cluster.agent(scalars({ cpus: 4, mem: 64 }));

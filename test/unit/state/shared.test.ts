@@ -37,7 +37,7 @@ function onVolume(id: string, agentId: AgentId, cpus = 0.5) {
   return taskSpec(id, agentId, { resources });
 }
 
-/** A framework that takes shared resources and an agent with a shared volume of 10 MB that nobody holds. */
+/** A framework with SHARED_RESOURCES and an agent with an unused 10 MB shared volume. */
 function withVolume(): { cluster: Cluster; agentId: AgentId; frameworkId: FrameworkId } {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe({ capabilities: TAKING });
@@ -54,7 +54,7 @@ function hasVolume({ resources }: Offer): boolean {
 }
 
 describe("a shared volume", () => {
-  it("is held by several tasks of one LAUNCH, and once more by the next offer", () => {
+  it("can be used by several tasks of one LAUNCH and is included in the next offer", () => {
     const { cluster, agentId, frameworkId } = withVolume();
     const tasks = ["a", "b", "c"].map((id) => onVolume(id, agentId));
     expect(toldStates(cluster.accept([cluster.offer()], tasks))).toEqual([]);
@@ -77,7 +77,7 @@ describe("a shared volume", () => {
     expect(cluster.framework(other).tasks.size).toBe(1);
   });
 
-  it("is kept from frameworks that cannot take it", () => {
+  it("is not offered to frameworks without SHARED_RESOURCES", () => {
     const { cluster, frameworkId } = withVolume();
     cluster.do({ kind: "teardown", frameworkId });
     cluster.subscribe();
@@ -97,7 +97,7 @@ describe("a shared volume", () => {
     expect(allocatedOf(cluster.state.allocator, { role }).get("disk")).toBeUndefined();
   });
 
-  it("is not destroyed while a task uses it, by nobody", () => {
+  it("cannot be destroyed by a framework or an operator while a task uses it", () => {
     const { cluster, agentId, frameworkId } = withVolume();
     cluster.accept([cluster.offer()], [onVolume("a", agentId)]);
     const offer = cluster.offer();
@@ -113,7 +113,7 @@ describe("a shared volume", () => {
     expect(format(totalOf(cluster.state.agents.get(agentId) as never))).not.toContain("SHARED");
   });
 
-  it("is not destroyed by the call that launches a task on it before", () => {
+  it("cannot be destroyed after a launch on it in the same call", () => {
     const { cluster, agentId } = withVolume();
     const launch = { kind: "launch", operationId: null, tasks: [onVolume("a", agentId)] } as const;
     const destroy = convert("DESTROY", disk(10, VOLUME), "op");
@@ -121,7 +121,7 @@ describe("a shared volume", () => {
     expect(told(effects)).toMatchObject([{ kind: "operation-error", message: "Persistent volumes in use" }]);
   });
 
-  it("is taken from the offers of others when it is destroyed", () => {
+  it("has other frameworks' offers rescinded when it is destroyed", () => {
     const { cluster, agentId } = withVolume();
     const first = cluster.offer();
     const other = cluster.subscribe({ capabilities: TAKING });
@@ -138,7 +138,7 @@ describe("a shared volume", () => {
     expect(other).toBeDefined();
   });
 
-  it("is taken from the offers of others also when the call that destroys it makes an equal one", () => {
+  it("has other frameworks' offers rescinded even if the same call recreates it", () => {
     const { cluster, agentId, frameworkId } = withVolume();
     const [a, b] = [onVolume("a", agentId, 1), taskSpec("b", agentId, { cpus: 1 })];
     cluster.accept([cluster.offer()], [a, b]);
@@ -154,7 +154,7 @@ describe("a shared volume", () => {
     expect(cluster.state.agents.get(agentId)?.volumes).toHaveLength(1);
   });
 
-  it("is in a restored state as it was", () => {
+  it("survives a snapshot restore", () => {
     const { cluster, agentId } = withVolume();
     cluster.accept([cluster.offer()], [onVolume("a", agentId), onVolume("b", agentId)]);
     cluster.offer();

@@ -1,4 +1,4 @@
-// Statuses in bytes within log entries: exact, in their order among other events, views of the entry, total.
+// Status rows in log entries: lossless, ordered among other events, decoded as views, and never throwing.
 
 import { describe, expect, it } from "vitest";
 import { asId, asMillis, asWallMillis, type FrameworkId } from "../../../src/kernel/ids.ts";
@@ -41,7 +41,7 @@ function decoded(payload: Uint8Array): readonly Event[] {
   return entry.value.events;
 }
 
-/** As a tool holds it. */
+/** Freezes the task, as a tool would. */
 function frozenTask(state: ClusterState, frameworkId: FrameworkId): ClusterState {
   const task = state.frameworks.get(frameworkId)?.tasks.get(asId("t1"));
   Object.freeze(task?.statuses);
@@ -50,7 +50,7 @@ function frozenTask(state: ClusterState, frameworkId: FrameworkId): ClusterState
 }
 
 describe("a status that is a view", () => {
-  it("is a text of the same bytes after a checkpoint, its data has memory of its own, and the digest stays", () => {
+  it("is compacted to a string by a checkpoint, has its data copied, and keeps the digest", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -66,7 +66,7 @@ describe("a status that is a view", () => {
     expect(digest(cluster.state)).toBe(before);
   });
 
-  it("is still the newest status if it is not acknowledged", () => {
+  it("remains the same object as the latest status if it is unacknowledged", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -83,7 +83,7 @@ describe("a status that is a view", () => {
 });
 
 describe("statuses in an entry", () => {
-  it("come back as they were, among other events, and make the same bytes again", () => {
+  it("round-trip among other events and re-encode to the same bytes", () => {
     fc.assert(
       fc.property(events, (all) => {
         const payload = encodeEntry({ time, wall, events: all }, FORMAT_VERSION);
@@ -94,7 +94,7 @@ describe("statuses in an entry", () => {
     );
   });
 
-  it("take no more bytes than was reckoned", () => {
+  it("do not exceed the estimated size", () => {
     const empty = encodeEntry({ time, wall, events: [] }, FORMAT_VERSION).length;
     fc.assert(
       fc.property(events, (all) => {
@@ -104,7 +104,7 @@ describe("statuses in an entry", () => {
     );
   });
 
-  it("hold no memory of their own", () => {
+  it("are decoded as views, not copies", () => {
     const one = encodedStatusOf("TASK_RUNNING", null, 1, new Uint8Array([1, 2]), new Uint8Array([3]));
     const ids = { frameworkId: asId<never>("f"), taskId: asId<never>("t"), agentId: asId<never>("a") };
     const update: Event = { kind: "TaskStatusUpdated", ...ids, status: one, latestState: "TASK_RUNNING" };
@@ -114,7 +114,7 @@ describe("statuses in an entry", () => {
     expect(wire instanceof Uint8Array && wire.buffer).toBe(payload.buffer);
   });
 
-  it("are an error, never an exception, when bytes are lost or changed", () => {
+  it("return an error instead of throwing when bytes are missing or corrupt", () => {
     const changes = fc.array(fc.tuple(fc.nat(200), fc.nat(255)), { minLength: 1, maxLength: 4 });
     fc.assert(
       fc.property(events, changes, fc.nat(200), (all, changed, end) => {

@@ -34,12 +34,12 @@ function keysOf({ state }: Cluster, store = WEB): readonly string[] {
   return [...(findStore(state.stores, store)?.entries.keys() ?? [])];
 }
 
-test("masters that cannot read stores keep them from being made", () => {
+test("stores are rejected while an older master cannot read them", () => {
   const refused = new Cluster().try(change(put("a")));
   expect(refused.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
 });
 
-test("a change happens as a whole, or not at all and names the keys that have other versions", () => {
+test("a change is atomic, and a conflict lists the keys with different versions", () => {
   const cluster = clusterOfThisFormat();
   const first = revisionOf(cluster, change({ ...put("a", "b"), expect: [["a", 0]] })) ?? 0;
   const late = cluster.try(
@@ -61,7 +61,7 @@ test("a change happens as a whole, or not at all and names the keys that have ot
   expect(keysOf(cluster)).toEqual(["a", "c"]);
 });
 
-test("a change that comes again is not carried out again, whatever it expects", () => {
+test("a retried change is not applied again, regardless of its preconditions", () => {
   const cluster = clusterOfThisFormat();
   const command = change({ ...put("a"), expect: [["a", 0]], changeId: "x" });
   const revision = revisionOf(cluster, command);
@@ -71,7 +71,7 @@ test("a change that comes again is not carried out again, whatever it expects", 
   expect(keysOf(cluster)).toEqual([]);
 });
 
-test("a store goes with its framework if it is to, and outlives it otherwise", () => {
+test("a store is removed with its framework only if it is tied to it", () => {
   const cluster = clusterOfThisFormat();
   const frameworkId = cluster.subscribe();
   cluster.do(change({ ...put("a"), frameworkId }));
@@ -82,7 +82,7 @@ test("a store goes with its framework if it is to, and outlives it otherwise", (
   expect(late.decision).toMatchObject({ rejection: { code: "framework-unknown" } });
 });
 
-test("what was kept before callers had names is there for all, until nobody comes without one: then for the first who changes it", () => {
+test("an unowned store is shared until authentication is required, then adopted by its first writer", () => {
   const cluster = clusterOfThisFormat();
   const other = { ...WEB, owner: "other" };
   cluster.do(change({ ...put("a"), store: { ...WEB, owner: "" }, changeId: "x" }));
@@ -94,7 +94,7 @@ test("what was kept before callers had names is there for all, until nobody come
   expect(cluster.try(change({ expect: [["a", 0]], changeId: "x" })).events).toEqual([]);
 });
 
-test("an owner may keep so much, in all its stores together, and may always make it less", () => {
+test("an owner's stores have a combined size limit, but can always shrink", () => {
   const cluster = clusterOfThisFormat();
   const value = "v".repeat(1024 * 1024);
   const full = STORE_OWNER_CHARACTERS_MAX / value.length - 1;
@@ -109,7 +109,7 @@ test("an owner may keep so much, in all its stores together, and may always make
   cluster.do(change({ put: [{ key: "more", value }] }));
 });
 
-test("the newest changes are remembered, and up to when they are not", () => {
+test("recent changes are retained, with the revision up to which they were evicted", () => {
   const cluster = clusterOfThisFormat();
   const value = "v".repeat(1024 * 1024);
   const revisions = Array.from({ length: 20 }, () =>
@@ -127,7 +127,7 @@ const step = fc.record({
   stale: fc.nat({ max: 3 }),
 });
 
-test("a store is what a plain Map would be, also out of a snapshot, and its changes lead there", () => {
+test("a store behaves like a Map, also after a restore, and its changes reproduce it", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const cluster = clusterOfThisFormat();

@@ -1,4 +1,4 @@
-// LAUNCH_GROUP: all tasks of a group or none, to an agent that hears of them at once.
+// LAUNCH_GROUP launches all tasks of a group or none, in one message to the agent.
 import { describe, expect, it } from "vitest";
 import type { Effect } from "../../../src/state/effects.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
@@ -27,7 +27,7 @@ function ready(format = FORMAT_VERSION) {
   return { cluster, frameworkId, agentId, offer, tasks };
 }
 
-/** Launched while the agent is away: its connection has ended, and the cluster has not noticed. */
+/** Launches a group after the agent's connection has closed but before the cluster has noticed. */
 function undelivered(...ids: string[]) {
   const context = ready();
   context.cluster.acceptWith([context.offer], [launchGroup(context.tasks(...ids))]);
@@ -67,7 +67,7 @@ describe("LAUNCH_GROUP", () => {
     expect(digest(restored(cluster))).toBe(digest(cluster.state));
   });
 
-  it("adds groups to an executor that lives, if it is the same and limits its tasks alike", () => {
+  it("adds groups to a running executor if its info and share_cgroups setting match", () => {
     const { cluster, offer, tasks } = ready();
     cluster.acceptWith([offer], [launchGroup(tasks("a"))]);
     const same = cluster.acceptWith([cluster.offer()], [launchGroup(tasks("b"))]);
@@ -98,26 +98,29 @@ describe("LAUNCH_GROUP", () => {
       /^Total resources cpus\(allocated: dev\):64\.2; .* more than available/,
     ],
     [
-      "has an id that is taken",
+      "has a duplicate id",
       [
         ["a", 0.1],
         ["old", 0.1],
       ],
       /^Task 'old' is invalid: Task has duplicate ID: old$/,
     ],
-  ] as const)("launches none if one %s, and goes on with the next operation", (_what, group, message) => {
-    const { cluster, frameworkId, agentId, offer, tasks } = ready();
-    cluster.accept([offer], tasks("old"));
-    const bad = group.map(([id, cpus]) => taskSpec(id, agentId, { cpus }));
-    const next = { kind: "launch", operationId: null, tasks: tasks("a") } as const;
-    const effects = cluster.acceptWith([cluster.offer()], [launchGroup(bad), next]);
-    const refused = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID", expect.stringMatching(message)];
-    expect(refusal(effects)).toEqual([refused, refused]);
-    expect([...cluster.framework(frameworkId).tasks.keys()]).toEqual(["old", "a"]);
-    expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.8, mem: 4032 }));
-  });
+  ] as const)(
+    "launches no task if one %s, and continues with the next operation",
+    (_what, group, message) => {
+      const { cluster, frameworkId, agentId, offer, tasks } = ready();
+      cluster.accept([offer], tasks("old"));
+      const bad = group.map(([id, cpus]) => taskSpec(id, agentId, { cpus }));
+      const next = { kind: "launch", operationId: null, tasks: tasks("a") } as const;
+      const effects = cluster.acceptWith([cluster.offer()], [launchGroup(bad), next]);
+      const refused = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID", expect.stringMatching(message)];
+      expect(refusal(effects)).toEqual([refused, refused]);
+      expect([...cluster.framework(frameworkId).tasks.keys()]).toEqual(["old", "a"]);
+      expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.8, mem: 4032 }));
+    },
+  );
 
-  it("is refused with an id, and to agents and masters that know no groups", () => {
+  it("is rejected with an operation id, or if the agent or a master does not support groups", () => {
     const { cluster, offer, tasks } = ready();
     const { takesGroups: _none, ...older } = agentSpec();
     const pod = customExecutor("pod");
@@ -126,14 +129,14 @@ describe("LAUNCH_GROUP", () => {
     expect(refusal(withId)).toEqual([[...invalid, "A LAUNCH_GROUP operation must not have an id"]]);
     come(cluster, older);
     const olderAgent = cluster.acceptWith([cluster.offer()], [launchGroup(tasks("a"))]);
-    expect(wires(olderAgent)[0]?.message).toBe("Agent c-S0 (host, version 1) runs no task groups");
+    expect(wires(olderAgent)[0]?.message).toBe("Agent c-S0 (host, version 1) does not support task groups");
     const old = ready(4);
     const olderMaster = old.cluster.acceptWith([old.offer], [launchGroup(old.tasks("a"))]);
-    expect(wires(olderMaster)[0]?.message).toMatch(/^A master of an older version belongs to the cluster/);
+    expect(wires(olderMaster)[0]?.message).toMatch(/^The cluster has a master of an older version/);
   });
 });
 
-/** The agent registers again, and knows these tasks. */
+/** Reregisters the agent with the given tasks. */
 function come(cluster: Cluster, spec: AgentSpec = agentSpec(), known: readonly string[] = []) {
   const [frameworkId] = [...cluster.state.frameworks.keys()];
   const [agentId] = [...cluster.state.agents.keys()];
@@ -147,14 +150,14 @@ function come(cluster: Cluster, spec: AgentSpec = agentSpec(), known: readonly s
   return cluster.do({ ...command, connectionId: cluster.newStream() });
 }
 
-describe("a group that its agent has not heard of when it registers", () => {
-  it("is said again as a whole", () => {
+describe("a group that never reached its reregistering agent", () => {
+  it("is resent as a whole", () => {
     const { cluster } = undelivered("a", "b");
     const again = { kind: "run-group", joinsExecutor: false, tasks: ["\na\u00ff", "\nb\u00ff"] };
     expect(sent(come(cluster))).toMatchObject([again]);
   });
 
-  it("is killed as a whole if one task was to be killed", () => {
+  it("is killed as a whole if one task was killed", () => {
     const { cluster, frameworkId, offer } = undelivered("a", "b");
     cluster.kill(frameworkId, "b");
     const effects = come(cluster);
@@ -166,7 +169,7 @@ describe("a group that its agent has not heard of when it registers", () => {
     expect(cluster.offer().resources).toEqual(offer.resources);
   });
 
-  it("is dropped if the agent runs no groups any more", () => {
+  it("is dropped if the agent no longer supports groups", () => {
     const { cluster } = undelivered("a", "b");
     const { takesGroups: _none, ...older } = agentSpec();
     const effects = come(cluster, older);
@@ -174,7 +177,7 @@ describe("a group that its agent has not heard of when it registers", () => {
     expect(toldStates(effects)).toEqual(["TASK_DROPPED", "TASK_DROPPED"]);
   });
 
-  it("is not said again in part: what the agent has lost of it is gone", () => {
+  it("is never resent in part: the tasks that the agent lost are gone", () => {
     const { cluster } = undelivered("a", "b");
     const effects = come(cluster, agentSpec(), ["a"]);
     expect(sent(effects)).toEqual([]);

@@ -24,7 +24,7 @@ function running(capabilities: readonly FrameworkCapability[] = ["MULTI_ROLE", "
 }
 
 describe("a status update", () => {
-  it("reaches the framework, and its acknowledgement the agent", () => {
+  it("reaches the framework, and its acknowledgement reaches the agent", () => {
     const { cluster, id, agentId } = running();
     const { uuid, effects } = cluster.status(id, "t1", "TASK_RUNNING");
     expect(toldStates(effects, id)).toEqual(["TASK_RUNNING"]);
@@ -34,7 +34,7 @@ describe("a status update", () => {
     ]);
   });
 
-  it("that the agent repeats is passed on again but is no event", () => {
+  it("that the agent retries is forwarded again but not logged", () => {
     const { cluster, id } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     const before = cluster.log.length;
@@ -43,7 +43,7 @@ describe("a status update", () => {
     expect(cluster.log.length).toBe(before);
   });
 
-  it("that was acknowledged is acknowledged to the agent at once when it is repeated", () => {
+  it("that was already acknowledged is acknowledged to the agent immediately when retried", () => {
     const { cluster, id } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     cluster.acknowledge(id, "t1", uuid);
@@ -52,7 +52,7 @@ describe("a status update", () => {
     expect(sent(effects)).toMatchObject([{ kind: "acknowledge", uuid }]);
   });
 
-  it("of a task that is not there is acknowledged to the agent so that it stops", () => {
+  it("for an unknown task is acknowledged so that the agent stops retrying", () => {
     const { cluster, id, agentId } = running();
     const effects = cluster.update(id, "stray", statusOf("TASK_RUNNING", "aa", 1), "TASK_RUNNING", agentId);
     expect(told(effects)).toEqual([]);
@@ -66,14 +66,14 @@ describe("a status update", () => {
     expect(cluster.task(id, "t1").state).toBe("TASK_STAGING");
   });
 
-  it("of a removed framework's task has the agent shut the framework down", () => {
+  it("for a removed framework makes the agent shut the framework down", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "teardown", frameworkId: id });
     const effects = cluster.update(id, "t1", statusOf("TASK_RUNNING", "aa", 1), "TASK_RUNNING", agentId);
     expect(sent(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
   });
 
-  it("of an agent that is not registered is refused", () => {
+  it("from an unregistered agent is rejected", () => {
     const { cluster, id } = running();
     const { decision } = cluster.try({
       kind: "update-status",
@@ -86,7 +86,7 @@ describe("a status update", () => {
     expect(decision).toMatchObject({ rejection: { code: "agent-unknown" } });
   });
 
-  it("that come together count as if they had come one by one, of each task the first", () => {
+  it("in a batch is handled as if sent alone, using only the first update per task", () => {
     const { cluster, id, agentId } = running();
     const update = (taskId: string, uuid: string) =>
       ({
@@ -104,7 +104,7 @@ describe("a status update", () => {
     expect(decision).toMatchObject({ rejection: { code: "agent-unknown" } });
   });
 
-  it("that is repeated with the news of the task's end frees the resources", () => {
+  it("that is retried with a terminal latest state frees the resources", () => {
     const { cluster, id } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     const again = statusOf("TASK_RUNNING", uuid, cluster.now);
@@ -117,7 +117,7 @@ describe("a status update", () => {
     expect(sent(cluster.acknowledge(id, "t1", uuid))).toMatchObject([{ kind: "acknowledge", uuid }]);
   });
 
-  it("frees the resources once the latest state is terminal, before the framework knows", () => {
+  it("frees the resources once the latest state is terminal, before the framework receives that state", () => {
     const { cluster, id } = running();
     cluster.status(id, "t1", "TASK_RUNNING", "TASK_FINISHED");
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_FINISHED", holdsResources: false });
@@ -126,7 +126,7 @@ describe("a status update", () => {
     expect(latest).toMatchObject({ state: "TASK_RUNNING" });
   });
 
-  it("keeps a terminal task among the tasks until it is acknowledged", () => {
+  it("retains a terminal task until it is acknowledged", () => {
     const { cluster, id } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
     expect(cluster.framework(id).tasks.has(asId("t1"))).toBe(true);
@@ -135,14 +135,14 @@ describe("a status update", () => {
     expect(cluster.framework(id).completedTasks).toMatchObject([{ id: "t1", state: "TASK_FINISHED" }]);
   });
 
-  it("never brings a terminal task back to life", () => {
+  it("never revives a terminal task", () => {
     const { cluster, id } = running();
     cluster.status(id, "t1", "TASK_FAILED");
     cluster.status(id, "t1", "TASK_RUNNING");
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_FAILED", holdsResources: false });
   });
 
-  it("loses its data when it is history; equal states in a row are one; few are kept", () => {
+  it("loses its data in the bounded status history, where consecutive equal states are merged", () => {
     const { cluster, id } = running();
     const data = new Uint8Array([1, 2]);
     const { effects } = cluster.status(id, "t1", "TASK_RUNNING", "TASK_RUNNING", undefined, { data });
@@ -165,7 +165,7 @@ describe("a status update", () => {
     expect(cluster.framework(id).tasks.size).toBe(1);
   });
 
-  it("that is acknowledged while the agent is away is acknowledged when the agent repeats it", () => {
+  it("that is acknowledged while the agent is disconnected is acknowledged when the agent retries it", () => {
     const { cluster, id, agentId } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
     cluster.loseAgent(agentId);
@@ -176,7 +176,7 @@ describe("a status update", () => {
   });
 });
 
-it("the oldest completed tasks are forgotten", () => {
+it("the oldest completed tasks are evicted", () => {
   const { cluster, id, agentId } = running();
   for (let i = 0; i <= COMPLETED_TASKS_MAX; i++) {
     cluster.accept([cluster.offer()], [taskSpec(`n${i}`, agentId)]);
@@ -201,13 +201,13 @@ describe("KILL", () => {
     expect(cluster.task(id, "t1").kill).toBeNull();
   });
 
-  it("of a task that has ended is dropped", () => {
+  it("of a terminal task is dropped", () => {
     const { cluster, id } = running();
     cluster.status(id, "t1", "TASK_FAILED");
     expect(cluster.kill(id, "t1")).toEqual([]);
   });
 
-  it("of an unknown task is answered by reconciliation (kill-unknown-task, kill-unknown-task-no-agent)", () => {
+  it("of an unknown task triggers reconciliation (kill-unknown-task, kill-unknown-task-no-agent)", () => {
     const { cluster, id, agentId } = running();
     expect(wires(cluster.kill(id, "t-never", agentId))).toEqual([
       {
@@ -225,7 +225,7 @@ describe("KILL", () => {
     ]);
   });
 
-  it("is remembered while the agent is away and said again when it comes back", () => {
+  it("is retained while the agent is disconnected and resent when it reregisters", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING");
     cluster.loseAgent(agentId);
@@ -246,7 +246,7 @@ describe("KILL", () => {
     expect(cluster.framework(id).tasks.size).toBe(0);
   });
 
-  it("of an unreachable task says so, and is carried out if the task comes back", () => {
+  it("of an unreachable task reports TASK_UNREACHABLE and is delivered if the task returns", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING");
     cluster.loseAgent(agentId);
@@ -259,7 +259,7 @@ describe("KILL", () => {
 });
 
 describe("reconciliation", () => {
-  it("explicit answers for each task as recorded (reconcile-explicit)", () => {
+  it("explicit responds for each task as recorded (reconcile-explicit)", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING", "TASK_RUNNING", undefined, {
       healthy: true,
@@ -319,7 +319,7 @@ describe("reconciliation", () => {
     expect(cluster.log.length).toBe(before);
   });
 
-  it("implicit has terminal tasks that wait for an acknowledgement, not completed, refused or unreachable ones", () => {
+  it("implicit includes unacknowledged terminal tasks, but not completed, rejected or unreachable ones", () => {
     const { cluster, id, agentId } = running();
     cluster.accept([cluster.offer()], [taskSpec("bad", agentId, { cpus: 99 }), taskSpec("t2", agentId)]);
     cluster.status(id, "t1", "TASK_FINISHED");
@@ -333,7 +333,7 @@ describe("reconciliation", () => {
     expect(asked()).toMatchObject([{ task_id: { value: "t1" } }]);
   });
 
-  it("of a task on an unreachable agent says since when", () => {
+  it("of a task on an unreachable agent includes the unreachable time", () => {
     const { cluster, id, agentId } = running();
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
@@ -355,7 +355,7 @@ describe("reconciliation", () => {
     }
   });
 
-  it("of unknown tasks is TASK_LOST for frameworks that know no partitions", () => {
+  it("of unknown tasks is TASK_LOST for frameworks that are not partition-aware", () => {
     const { cluster, id, agentId } = running(["MULTI_ROLE"]);
     const tasks = [
       { taskId: asId<never>("a"), agentId: null },
@@ -371,7 +371,7 @@ describe("reconciliation", () => {
 describe("messages", () => {
   const data = new Uint8Array([9]);
 
-  it("go to whom they are for, and are lost if that one is away", () => {
+  it("reach their receiver, and are dropped if it is disconnected", () => {
     const { cluster, id, agentId } = running();
     const executorId = asId<never>("e1");
     const down = { kind: "message-executor", frameworkId: id, agentId, executorId, data } as const;
@@ -389,7 +389,7 @@ describe("messages", () => {
   });
 });
 
-it("an executor that nobody knows may exit", () => {
+it("the exit of an unknown executor is ignored", () => {
   const { cluster, id, agentId } = running();
   const { executorId } = customExecutor("none");
   expect(

@@ -1,11 +1,11 @@
-// Bytes as texts, and texts in memory of their own, say what they said before.
+// Converting bytes to a string and copying a string are both lossless.
 
 import { expect, it } from "vitest";
 import { bytesOf, encodedOf } from "../../../src/kernel/encoded.ts";
 import { ownText } from "../../../src/kernel/own-text.ts";
 import { fc } from "../../support/seeded.ts";
 
-it("bytes come back from the text that they are", () => {
+it("bytes round-trip through an encoded string", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(50), (piece, times) => {
       const bytes = new Uint8Array(piece.length * times).map((_, at) => piece[at % piece.length] ?? 0);
@@ -16,7 +16,7 @@ it("bytes come back from the text that they are", () => {
   );
 });
 
-it("a text of its own is the same text, whatever its characters and its length", () => {
+it("a copied string equals the original for any characters and length", () => {
   const texts = fc.oneof(fc.string({ maxLength: 100 }), fc.string({ unit: "binary", maxLength: 40 }));
   fc.assert(
     fc.property(texts, fc.constantFrom(1, 1, 1, 300), (text, times) => {

@@ -13,7 +13,7 @@ function clusterOfThisFormat(): Cluster {
   return cluster;
 }
 
-test("masters that cannot read tokens keep them from being made, and get no events that say who asked", () => {
+test("with an older master, tokens are rejected and events omit the principal", () => {
   const cluster = new Cluster();
   const refused = cluster.try({ kind: "create-token", token: TOKEN, lifeMs: null });
   expect(refused.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
@@ -22,7 +22,7 @@ test("masters that cannot read tokens keep them from being made, and get no even
   expect(cluster.state.orders).toEqual([]);
 });
 
-test("a token that has expired makes room for others", () => {
+test("an expired token frees its slot", () => {
   const cluster = clusterOfThisFormat();
   cluster.do({ kind: "create-token", token: TOKEN, lifeMs: 1_000 });
   cluster.wait(2_000);
@@ -30,7 +30,7 @@ test("a token that has expired makes room for others", () => {
   expect([...cluster.state.tokens.keys()]).toEqual(["t2"]);
 });
 
-test("the state remembers who asked for what, and not what followed by itself", () => {
+test("the state records operator actions with their principal, but not their side effects", () => {
   const cluster = clusterOfThisFormat();
   const frameworkId = cluster.subscribe();
   cluster.register();
@@ -42,7 +42,7 @@ test("the state remembers who asked for what, and not what followed by itself", 
   ]);
 });
 
-test("one principal does not use up the room for the tokens of all, and may have many while there is room", () => {
+test("one principal cannot use up all token slots, but may have many while slots are free", () => {
   const cluster = clusterOfThisFormat();
   const create = (token: Partial<AccessToken>) =>
     cluster.try({ kind: "create-token", token: { ...TOKEN, ...token }, lifeMs: null }).decision;
@@ -57,7 +57,7 @@ test("one principal does not use up the room for the tokens of all, and may have
   expect(create({ id: "ticket", onlyAt: "*" })).toMatchObject({ kind: "accepted" });
 });
 
-test("tickets for agents are few, however much room there is", () => {
+test("agent tickets are limited per principal regardless of free slots", () => {
   const cluster = clusterOfThisFormat();
   const ticket = (id: string) =>
     cluster.try({ kind: "create-token", token: { ...TOKEN, id, onlyAt: "*" }, lifeMs: 1_000 }).decision;

@@ -1,4 +1,4 @@
-// Persistent volumes as the log has them: what an agent is told of its own, and which one a task means.
+// Persistent volumes in the state: the list sent to the agent, and how a task's volume is identified.
 import { describe, expect, it } from "vitest";
 import type { ConversionType, Resources } from "../../../src/allocator/index.ts";
 import { sum } from "../../../src/allocator/index.ts";
@@ -52,8 +52,8 @@ function volumesTold(effects: readonly Effect[]) {
   return sentAtAll(effects).flatMap((message) => (message.kind === "volumes" ? [message] : []));
 }
 
-describe("an agent is told of its volumes", () => {
-  it("all of them, after each that is made or destroyed, and before the task that uses it", () => {
+describe("an agent receives its volume list", () => {
+  it("in full after each CREATE or DESTROY, and before a task that uses a volume", () => {
     const { cluster, agentId } = withAgent();
     const task = taskSpec("t", agentId, { resources: sum([scalars({ cpus: 1, mem: 32 }), disk(10, "a")]) });
     const effects = accept(
@@ -71,7 +71,7 @@ describe("an agent is told of its volumes", () => {
     expect(volumesTold(later).map(({ volumes }) => volumes.map(({ id }) => id))).toEqual([["a"]]);
   });
 
-  it("with what tells a volume from another one of its id", () => {
+  it("with a stamp that distinguishes volumes with the same id", () => {
     const { cluster } = withAgent();
     accept(cluster, operation("RESERVE", disk(30)));
     const make = operation("CREATE", disk(10, "a"));
@@ -82,7 +82,7 @@ describe("an agent is told of its volumes", () => {
     expect(after?.volumes[0]?.since).toBeGreaterThan(before?.volumes[0]?.since ?? Number.NaN);
   });
 
-  it("with the disk that it is on", () => {
+  it("with each volume's disk source", () => {
     const { cluster } = withAgent();
     const source = { type: "MOUNT", mount: { root: "/mnt/d" } };
     const own = disk(10, undefined, { source }).map((each) => ({
@@ -101,7 +101,7 @@ describe("an agent is told of its volumes", () => {
     expect(volumesTold(effects)[0]?.volumes[0]?.source).toEqual({ type: "MOUNT", root: "/mnt/d" });
   });
 
-  it("when it is back, also that there are none, of a cluster that may have forgotten some", () => {
+  it("on reregistration, even if empty, because the cluster may have lost some", () => {
     const { cluster, agentId } = withAgent();
     cluster.loseAgent(agentId);
     const [first] = volumesTold(cluster.register(OWN, [], agentId).effects);
@@ -120,8 +120,8 @@ describe("an agent is told of its volumes", () => {
   });
 });
 
-describe("a volume is the one of its role and id, however it is used", () => {
-  it("a task may use it under another path and for reading only, and holds what was offered", () => {
+describe("a volume is identified by role and id, not by mount settings", () => {
+  it("a task may mount it read-only under another path, and holds the offered volume", () => {
     const { cluster, agentId } = withAgent();
     accept(cluster, operation("RESERVE", disk(10)), operation("CREATE", disk(10, "a", { principal: "op" })));
     const offer = cluster.offer();
@@ -135,14 +135,14 @@ describe("a volume is the one of its role and id, however it is used", () => {
     expect(held).toEqual(sum([scalars({ cpus: 1, mem: 32 }), disk(10, "a", { principal: "op" })]));
   });
 
-  it("and may be destroyed under another path", () => {
+  it("it may be destroyed under another path", () => {
     const { cluster, agentId } = withAgent();
     accept(cluster, operation("RESERVE", disk(10)), operation("CREATE", disk(10, "a")));
     accept(cluster, operation("DESTROY", disk(10, "a", { path: "other" })));
     expect(cluster.state.agents.get(agentId)?.volumes).toEqual([]);
   });
 
-  it("but not as much of it as one likes, nor under another id, role or source", () => {
+  it("it does not match with a different size, id, role or source", () => {
     const known = disk(10, "a");
     for (const other of [disk(10, "b"), disk(10, "a", { source: { type: "PATH", path: { root: "/x" } } })]) {
       expect(withKnownVolumes(other, known)).toEqual(other);

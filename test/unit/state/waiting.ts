@@ -1,5 +1,5 @@
-// A cluster that makes optimistic offers, and after each of its allocation cycles looks whether anybody starves, by the
-// simulator's account of who waits and for whom something is unused.
+// A cluster with optimistic offers that checks for starvation after each allocation cycle, using the simulator's
+// checker.
 import { couldHaveSomething, hasOffer, WaitingList } from "../../../simulations/checkers/no-starvation.ts";
 import type { Command, Settings } from "../../../src/state/commands.ts";
 import type { Policy } from "../../../src/state/policy.ts";
@@ -7,7 +7,7 @@ import { Cluster } from "./cluster.ts";
 
 export class PatientCluster extends Cluster {
   readonly afterMs: number;
-  /** How often somebody had waited for long enough and was offered something for that. */
+  /** How often a framework got an offer because it had waited long enough. */
   served = 0;
   readonly #list = new WaitingList();
 

@@ -1,5 +1,4 @@
-// A walk packs the state as of the moment at which it began, whatever happens to the state before it is over: its bytes
-// are those of a walk done in one go at that moment.
+// A walk captures the state at its start, regardless of later events: its bytes equal those of an uninterrupted walk.
 
 import { describe, expect, it } from "vitest";
 import { nodeHash } from "../../../src/host/node-hash.ts";
@@ -28,7 +27,7 @@ interface Moment {
   readonly time: Millis;
 }
 
-/** Every other one makes optimistic offers. */
+/** Every second cluster has optimistic offers enabled. */
 function clusterFor(all: readonly Step[]): Cluster {
   return all.length % 2 === 0 ? new Cluster() : new PatientCluster(1_000);
 }
@@ -47,7 +46,7 @@ function inOneGo(state: ClusterState, unitsMax: number): Buffer {
   return Buffer.concat(rest(beginWalk(state, unitsMax)));
 }
 
-/** A cluster with a task on an agent that is lost, and the events that make both unreachable. */
+/** A cluster with a task on a lost agent, and the events that make both unreachable. */
 function beforeUnreachable() {
   const cluster = new Cluster();
   cluster.subscribe();
@@ -63,14 +62,14 @@ function beforeUnreachable() {
   return { state, moments: later.flatMap(({ time, events }) => events.map((event) => ({ event, time }))) };
 }
 
-/** Carries the event out as a replica does while a walk is under way. */
+/** Applies the event as a replica does during a walk. */
 function happen(walk: Walk, state: ClusterState, { event, time }: Moment): void {
   walk.before(event);
   evolve(state, event, time);
 }
 
 describe("a walk", () => {
-  it("is not disturbed by any event that happens before it has read anything but the head", () => {
+  it("is unaffected by any event applied right after the head was read", () => {
     const seen = new Set<Event["kind"]>();
     fc.assert(
       fc.property(steps, (all) => {
@@ -88,7 +87,7 @@ describe("a walk", () => {
     expect(seen.size, [...seen].join(", ")).toBeGreaterThanOrEqual(26);
   });
 
-  it("gives the same chunks and digest when it is cut into slices with events between them", () => {
+  it("gives the same chunks and digest when events are applied between steps", () => {
     fc.assert(
       fc.property(
         steps,
@@ -117,7 +116,7 @@ describe("a walk", () => {
     );
   });
 
-  it("is not disturbed when one more unreachable task drives out the oldest", () => {
+  it("is unaffected when a new unreachable task evicts the oldest", () => {
     const { state, moments } = beforeUnreachable();
     const framework = [...state.frameworks.values()][0];
     const [task] = framework?.tasks.values() ?? [];
@@ -133,7 +132,7 @@ describe("a walk", () => {
     expect(digestOf(Buffer.concat(rest(walk)))).toBe(expected);
   });
 
-  it("is not disturbed when an agent loses executors, or is forgotten piece by piece", () => {
+  it("is unaffected when an agent loses executors or is removed in steps", () => {
     const cluster = new Cluster();
     const frameworkId = cluster.subscribe();
     const agentId = cluster.agent();
@@ -163,7 +162,7 @@ describe("a walk", () => {
     expect([...(agent?.executors.get(frameworkId)?.keys() ?? [])]).toEqual(["e-c"]);
   });
 
-  it("has the same digest by Node's hash as by the one in plain JavaScript", () => {
+  it("gives the same digest with Node's hash and the pure JavaScript one", () => {
     const cluster = new Cluster();
     cluster.subscribe();
     cluster.agent();
@@ -181,7 +180,7 @@ describe("a walk", () => {
     expect(bytes).toBe(inOneGo(cluster.state, 1).length);
   });
 
-  it("has few tasks in a chunk where they are large", () => {
+  it("puts fewer tasks in a chunk when they are large", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -204,7 +203,7 @@ describe("a walk", () => {
 });
 
 describe("a snapshot's decoder", () => {
-  it("gives the state with all that is in it, however the bytes are cut", () => {
+  it("restores the complete state however the input is split", () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 20 }), (all, length, units) => {
         const { state } = clusterAfter(all);
@@ -223,7 +222,7 @@ describe("a snapshot's decoder", () => {
     );
   });
 
-  it("keeps once what many tasks have in common", () => {
+  it("shares equal values between tasks", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
     cluster.agent();
@@ -236,7 +235,7 @@ describe("a snapshot's decoder", () => {
     expect(restored.value).toEqual(cluster.state);
   });
 
-  it("refuses a snapshot that is cut short, goes on after its end, or is damaged, and never throws", () => {
+  it("rejects a truncated, overlong or corrupt snapshot without throwing", () => {
     const bytes = encodeSnapshot(clusterAfter([]).state);
     for (const length of [1, 3, 5, 7, 100, bytes.length - 1]) {
       expect(decodeSnapshot(bytes.subarray(0, length))).toMatchObject({ ok: false });

@@ -1,5 +1,5 @@
-// No deadline, filter or offer depends on a wall clock: the same cluster with wall clocks that jump as they like comes to the
-// same events at the same times, but for what people read.
+// No deadline, filter or offer depends on the wall clock. With arbitrary wall-clock jumps, a cluster produces the same
+// events at the same cluster times, apart from display timestamps.
 
 import { expect, it } from "vitest";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
@@ -7,7 +7,7 @@ import { fc } from "../../support/seeded.ts";
 import { Cluster } from "./cluster.ts";
 import { begin, steps, take } from "./random-commands.ts";
 
-/** What says when something was: of statuses, tokens and answers to inverse offers. */
+/** Display timestamps in statuses, tokens and inverse offer responses. */
 const FOR_PEOPLE: ReadonlySet<string> = new Set(["at", "createdAt", "timestamp", "unreachable_time"]);
 
 function lived(walk: readonly Parameters<typeof take>[1][], jumps: readonly number[]): readonly string[] {

@@ -1,4 +1,4 @@
-// Weights of roles: who may set them, and what follows for the shares.
+// Role weights: how they are set and how they affect shares.
 
 import { describe, expect, it } from "vitest";
 import { asId, asTerm, type RoleName } from "../../../src/kernel/ids.ts";
@@ -32,7 +32,7 @@ function withAgents(count: number, roles: readonly string[]): Cluster {
 }
 
 describe("UPDATE_WEIGHTS", () => {
-  it("rescinds all offers, and what comes next is shared by the new weights", () => {
+  it("rescinds all offers, and the next cycle uses the new weights", () => {
     const cluster = withAgents(8, ["dev", "web"]);
     expect(offered(cluster)).toEqual({ dev: 4, web: 4 });
     const effects = set(cluster, weight("dev", 3_000));
@@ -41,7 +41,7 @@ describe("UPDATE_WEIGHTS", () => {
     expect(offered(cluster)).toEqual({ dev: 6, web: 2 });
   });
 
-  it("rescinds nothing when nobody is in one of the roles or below it", () => {
+  it("rescinds nothing if no framework is in the roles or their descendants", () => {
     const cluster = withAgents(2, ["dev/web"]);
     cluster.allocate();
     expect(told(set(cluster, weight("ops", 2_000), weight("dev/mail", 2_000)))).toEqual([]);
@@ -56,7 +56,7 @@ describe("UPDATE_WEIGHTS", () => {
     expect(cluster.allocate()).toHaveLength(1);
   });
 
-  it("remembers a role whose weight is 1 again, and one that nobody is in", () => {
+  it("retains a weight that was reset to 1, and the weight of a role without frameworks", () => {
     const cluster = new Cluster();
     set(cluster, weight("a/b", 2_000), weight("c", 500));
     set(cluster, weight("a/b", 1_000));
@@ -69,7 +69,7 @@ describe("UPDATE_WEIGHTS", () => {
     expect(restored).toMatchObject({ ok: true, value: { weights: cluster.state.weights } });
   });
 
-  it("counts before frameworks come, and after they have gone", () => {
+  it("applies before frameworks subscribe and after they leave", () => {
     const cluster = new Cluster();
     set(cluster, weight("dev", 3_000));
     const ids = ["dev", "web"].map((role) => cluster.subscribe({ roles: [asId<RoleName>(role)] }));
@@ -79,11 +79,11 @@ describe("UPDATE_WEIGHTS", () => {
     expect(cluster.state.allocator.roles.get(asId("dev"))?.weightMillis).toBe(3_000);
   });
 
-  it("of nothing changes nothing", () => {
+  it("is a no-op when empty", () => {
     expect(new Cluster().try({ kind: "update-weights", weights: [] }).events).toEqual([]);
   });
 
-  it("is refused when there would be more weights than are kept", () => {
+  it("is rejected above the weight limit", () => {
     const cluster = new Cluster();
     const many = Array.from({ length: WEIGHTS_MAX }, (_, n) => weight(`r${n}`, 2_000));
     set(cluster, ...many);
@@ -114,13 +114,13 @@ function decideOnly(cluster: Cluster, command: Parameters<typeof decide>[1]) {
 describe("initial weights", () => {
   const lead = { kind: "lead", memberId: asId<never>("m2"), term: asTerm(2) } as const;
 
-  it("are set by a leader while none was ever set", () => {
+  it("are set by a leader if no weight was ever set", () => {
     const cluster = withAgents(4, ["dev", "web"]);
     cluster.do(lead, { initialWeights: [weight("dev", 3_000)] });
     expect([...cluster.state.weights]).toEqual([["dev", 3_000]]);
   });
 
-  it("are left alone when one was set by the API, also back to 1", () => {
+  it("are ignored once a weight was set through the API, even back to 1", () => {
     const cluster = new Cluster();
     set(cluster, weight("web", 1_000));
     cluster.do(lead, { initialWeights: [weight("dev", 3_000)] });
@@ -132,7 +132,7 @@ describe("for any weights", () => {
   const ROLES: readonly string[] = ["a", "b", "a/x", "a/y", "a/y/z"];
   const anyWeights = fc.tuple(...ROLES.map(() => fc.integer({ min: 1, max: 9_000 })));
 
-  it("nobody is given so much that without the last of it a sibling would still be behind", () => {
+  it("no role is ahead of a sibling by more than its last allocation", () => {
     fc.assert(
       fc.property(anyWeights, fc.integer({ min: 1, max: 40 }), (weights, agents) => {
         const cluster = withAgents(agents, ["b", "a/x", "a/y", "a/y/z"]);

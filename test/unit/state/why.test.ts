@@ -1,4 +1,4 @@
-// What `tepui why` is asked by, and what it says where quotas are the reason.
+// How `tepui why` resolves its subject and explains quota effects.
 import { describe, expect, it } from "vitest";
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import { isTaskCalled } from "../../../src/contract/task-name.ts";
@@ -23,7 +23,7 @@ function withGuarantee(cpus: number) {
 }
 
 describe("another role's guarantee", () => {
-  it("is named with its figures where all or some of an agent is held back for it", () => {
+  it("is reported with its amounts when it holds back all or part of an agent", () => {
     const whole = withGuarantee(4);
     expect(textOf(whole.cluster, whole.id)).toContain(
       "cpus:4 of the cpus:4 that is free in the cluster is held back for role web, which has cpus:0 of its guarantee cpus:4",
@@ -34,7 +34,7 @@ describe("another role's guarantee", () => {
     );
   });
 
-  it("leaves offers in which a task does not fit, and they are not counted as fitting", () => {
+  it("can leave offers too small for a task, which do not count as fitting", () => {
     const { cluster, id } = withGuarantee(4);
     expect(textOf(cluster, id)).toContain(
       "offer it 1 of 1 agents; cpus:2 fits 0 of these offers, and 1 agent if it were empty",
@@ -42,7 +42,7 @@ describe("another role's guarantee", () => {
   });
 });
 
-it("a task of a group waits for room for all of it", () => {
+it("a task in a group needs room for the whole group", () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const frameworkId = cluster.subscribe();
@@ -57,34 +57,31 @@ it("a task of a group waits for room for all of it", () => {
   );
 });
 
-describe("what a text may mean", () => {
+describe("a search text", () => {
   const cluster = new Cluster();
   cluster.agent(scalars({ cpus: 4, mem: 1_024 }));
   const run = cluster.subscribe({ name: "run big", roles: [asId("jobs")] });
   cluster.launch("big-1");
   const none = () => false;
 
-  it("is an id, the name of a framework or a run, or a role", () => {
+  it("matches an id, a framework name, a run name or a role", () => {
     for (const text of [run, "run big", "big", "jobs"])
       expect(findSubjects(cluster.state, text, none), text).toEqual([{ frameworkId: run }]);
     expect(findSubjects(cluster.state, "bi", none)).toEqual([]);
   });
 
-  it("is the id or the name of a task, which stands for its run too", () => {
+  it("matches a task id or name, which also stands for the task's run", () => {
     const task = { frameworkId: run, taskId: "big-1" };
     expect(findSubjects(cluster.state, "big-1", none)).toEqual([task]);
     expect(findSubjects(cluster.state, "big", ({ id }) => id === "big-1")).toEqual([task]);
   });
 
-  it.each(["big", "größer", "x".repeat(300)])(
-    "a task is known by its name, encoded or not: %.10s",
-    (name) => {
-      const info = { name, task_id: { value: "t" }, agent_id: { value: "a" } };
-      for (const wire of [info, encodedTaskInfo(info)]) {
-        expect(isTaskCalled(name)(wire)).toBe(true);
-        expect(isTaskCalled(name.slice(1))(wire)).toBe(false);
-        expect(isTaskCalled(`${name}x`)(wire)).toBe(false);
-      }
-    },
-  );
+  it.each(["big", "größer", "x".repeat(300)])("a task is matched by name, encoded or not: %.10s", (name) => {
+    const info = { name, task_id: { value: "t" }, agent_id: { value: "a" } };
+    for (const wire of [info, encodedTaskInfo(info)]) {
+      expect(isTaskCalled(name)(wire)).toBe(true);
+      expect(isTaskCalled(name.slice(1))(wire)).toBe(false);
+      expect(isTaskCalled(`${name}x`)(wire)).toBe(false);
+    }
+  });
 });

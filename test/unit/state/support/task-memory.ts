@@ -1,4 +1,4 @@
-// Bytes of heap that a task takes once it has been restored from a snapshot, as JSON on standard output.
+// Prints the heap bytes per task after a snapshot restore, as JSON.
 // Usage: node --expose-gc task-memory.ts tasks
 import { Leader } from "../../../../bench/state/leader.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
