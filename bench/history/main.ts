@@ -1,5 +1,5 @@
-// How long a question about some moment of a log takes, and whether a longer log makes it longer: the state at moments drawn at
-// random, in logs of a tenth and of all the events. Nothing is left behind.
+// Measures how long it takes to load the state at random points of a log, and whether that depends on the log's length:
+// it uses one log with a tenth of the events and one with all of them. Removes its files afterwards.
 // Usage: node scripts/node24.mjs bench/history/main.ts [--events 10000000] [--agents 1000] [--tasks-per-agent 10]
 import { spawnSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -37,7 +37,7 @@ async function measure(events: number): Promise<void> {
     [writer, data, String(events), values.agents, values["tasks-per-agent"]],
     { stdio: "inherit" },
   );
-  if (status !== 0) throw new Error(`the log could not be written (${status})`);
+  if (status !== 0) throw new Error(`failed to write the log (exit status ${status})`);
   const reading = await timed(() => open(data));
   await reading.value.close();
   const again = await timed(() => open(data));
@@ -51,8 +51,8 @@ async function measure(events: number): Promise<void> {
   await history.close();
   await rm(data, { recursive: true });
   console.log(
-    `${events} events, ${last} entries: read once in ${seconds(reading.ms)}, opened again in ${seconds(again.ms)}; ` +
-      `any moment ${spread(anywhere)}; a step back ${spread(back)}`,
+    `${events} events, ${last} entries: indexed in ${seconds(reading.ms)}, reopened in ${seconds(again.ms)}; ` +
+      `random seek ${spread(anywhere)}; step back ${spread(back)}`,
   );
 }
 
@@ -67,7 +67,7 @@ async function timed<Value>(
   return { value: await work(), ms: performance.now() - began };
 }
 
-/** Of each question what it took by the clock, and of all processors: on a busy machine only that says something. */
+/** Wall time and CPU time of each query. On a busy machine only the CPU time is meaningful. */
 interface Took {
   readonly ms: readonly number[];
   readonly cpuMs: readonly number[];

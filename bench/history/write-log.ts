@@ -1,7 +1,7 @@
-// Writes the log of a cluster that has been at work for long: tasks are launched everywhere, take their states and are
-// acknowledged, again and again. What a leader decides in one such round is written as often as is asked for: all is over after
-// it, so that it can happen again. Runs in a process of its own, for its memory is not to be measured.
-// Usage: node bench/history/write-log.ts folder events agents tasks-per-agent
+// Writes the log of a long-running cluster. In one round, tasks are launched on all agents, run, finish and are
+// acknowledged. A round leaves no tasks behind, so its entries are repeated until the log is long enough. Runs in a
+// separate process to keep its memory out of the measurement.
+// Usage: node bench/history/write-log.ts dir events agents tasks-per-agent
 import { createNodeDisk } from "../../src/host/node-disk.ts";
 import { asIndex, asMillis, asTerm, asWallMillis } from "../../src/kernel/ids.ts";
 import { openLog } from "../../src/log/index.ts";
@@ -13,7 +13,7 @@ import { Leader } from "../state/leader.ts";
 
 const [folder = "", events = "1000000", agents = "1000", tasksPerAgent = "10"] = process.argv.slice(2);
 const FRAMEWORKS = 5;
-/** About what a leader writes that has some work. */
+/** Typical for a moderately busy leader. */
 const EVENTS_PER_ENTRY = 10;
 const ENTRY_MS = 100;
 const APPENDED_AT_ONCE = 2_000;

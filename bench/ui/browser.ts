@@ -1,17 +1,17 @@
-// How long somebody waits in a real browser: for the first view, and after sorting, typing and dragging the slider.
+// Measures latency in a real browser: the first page load, sorting, filtering and dragging the time slider.
 import { setTimeout as pause } from "node:timers/promises";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { assert } from "../../src/kernel/assert.ts";
 
 const VIEWS = 5;
-/** Between two keys, and two places of the pointer. Milliseconds. */
+/** The delay between two keystrokes or pointer moves. */
 const HAND_MS = 100;
 const DRAG_STEPS = 25;
-/** Parts of the track, where a drag from its end comes to rest. */
+/** Where each drag stops, as a fraction of the timeline. Every drag starts at the right end. */
 const DRAGS_TO = [0.7, 0.4, 0.1];
 const WORDS = ["bench-123", "bench-456", "bench-789"];
 
-/** By what was done. Milliseconds. */
+/** Returns the latencies in milliseconds, by interaction. */
 export async function inBrowser(api: string): Promise<ReadonlyMap<string, readonly number[]>> {
   const browser = await chromium.launch({
     executablePath: "/usr/bin/chromium",
@@ -50,7 +50,7 @@ async function inTurn<Each>(
   return took;
 }
 
-/** Until the overview shows how many agents there are. */
+/** The time until the overview shows the agent count. */
 async function firstView(browser: Browser, api: string): Promise<number> {
   const page = await browser.newPage();
   const started = performance.now();
@@ -61,11 +61,11 @@ async function firstView(browser: Browser, api: string): Promise<number> {
   return took;
 }
 
-/** From the end of what was done until the page shows the answer. */
+/** The time from the end of the interaction until the page shows the result. */
 async function after(page: Page, done: Promise<void>): Promise<number> {
   await done;
   const started = performance.now();
-  // A frame, in which the page notices that it has to ask.
+  // Waits one frame, so that the page has started its request.
   await page.evaluate("new Promise(requestAnimationFrame)");
   while ((await page.locator("main").getAttribute("aria-busy")) === "true") await pause(5);
   return performance.now() - started;
@@ -73,7 +73,7 @@ async function after(page: Page, done: Promise<void>): Promise<number> {
 
 async function drag(page: Page, part: number): Promise<void> {
   const box = await page.getByRole("slider").boundingBox();
-  assert(box !== null, "the slider is seen");
+  assert(box !== null, "the slider is visible");
   const { x, y, width, height } = box;
   await page.mouse.move(x + width - 1, y + height / 2);
   await page.mouse.down();

@@ -1,8 +1,8 @@
-// How long it takes from the commit of a change until a page that is open has an answer which shows it.
+// Measures the time from the commit of a change until an open web UI client has a response that includes it.
 import { setTimeout as pause } from "node:timers/promises";
 import { newsOf } from "./news.ts";
 
-/** So that each is a change after a time of quiet. Milliseconds. */
+/** Long enough that change notifications are not rate limited. */
 const PAUSE_MS = 1_100;
 
 export async function changesUntilSeen(api: string, count: number): Promise<readonly number[]> {

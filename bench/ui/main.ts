@@ -1,5 +1,5 @@
-// What open pages cost the leader's commits, how soon a change is on a page, and how long people wait in a browser, on a large cluster
-// whose agents run nothing. docs/performance.md says what the figures mean.
+// Measures, on a large cluster of simulated agents, how open web UI pages affect commit latency, how soon a change
+// reaches a page, and latency in a browser. docs/performance.md explains the results.
 // Usage: npm run bench:ui -- [--agents N] [--tasks N for each agent] [--pages N] [--seconds N] [--rounds N]
 import { fork } from "node:child_process";
 import { once } from "node:events";

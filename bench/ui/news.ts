@@ -1,11 +1,11 @@
-// What a master tells an open page, for programs.
+// A client for the master's stream of change notifications.
 
 export interface News {
   readonly index?: number;
   readonly touched?: readonly string[];
 }
 
-/** Calls back for all news until it is aborted. */
+/** Calls the listener for each notification that reports a change, until the signal aborts. */
 export async function newsOf(api: string, signal: AbortSignal, tell: (news: News) => unknown): Promise<void> {
   const answer = await fetch(`http://${api}/tepui/v1/history/live`, { signal });
   if (answer.body === null) return;

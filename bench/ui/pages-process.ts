@@ -1,9 +1,10 @@
-// Pages in a process of their own, without a browser: each follows what is new and asks for what the overview shows of that, at the
-// pace of web/src/api.ts. Arguments: the master's host:port, how many pages.
+// Simulates open overview pages without a browser, in a separate process. Each page subscribes to change notifications
+// and refetches the affected views, with the limits of web/src/api/refetch-limiter.ts.
+// Arguments: the master's host:port, and the number of pages.
 import { type News, newsOf } from "./news.ts";
 
 const [api = "", count = "50"] = process.argv.slice(2);
-/** With the parts of the cluster that each shows. */
+/** Each view with the parts of the cluster state that it depends on. */
 const VIEWS = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
   waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
@@ -44,6 +45,6 @@ for (let i = 0; i < Number(count); i++) {
 }
 process.on("message", () => {
   const seconds = (performance.now() - started) / 1_000;
-  process.send?.(`${(answers / seconds).toFixed(0)} answers/s`, () => process.exit());
+  process.send?.(`${(answers / seconds).toFixed(0)} responses/s`, () => process.exit());
 });
 process.send?.("begun");

@@ -1,4 +1,4 @@
-// Events as one line for people, as `tepui log cat` prints them.
+// Formats an event as one line of text, as `tepui log cat` prints it.
 import { EVENT_KINDS } from "../state/event-kinds/index.ts";
 import type { Event } from "../state/events.ts";
 

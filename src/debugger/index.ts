@@ -1,4 +1,4 @@
-// Time travel over a log: replay, inspection, and events in words.
+// The time-travel debugger: replay, inspection, expressions, bisection and what-if simulation.
 export { settingsText } from "../state/event-kinds/texts.ts";
 export { describeEvent } from "./describe.ts";
 export * from "./replay.ts";

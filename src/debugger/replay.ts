@@ -1,5 +1,5 @@
-// Time travel: the state as of any entry of the log, and what each event changed in it. The same `evolve` as in
-// production, on the plain state to get there, on an Immer draft to see the changes. Reading logs is the caller's.
+// Replays log entries to get the state at any index, and the changes that each event made. Both use the production
+// `evolve`: replay on the plain state, inspection on an Immer draft. The caller reads the log.
 import { enableMapSet, enablePatches, Immer, type Patch } from "immer";
 import { ok, type Result } from "../kernel/result.ts";
 import { isOwn } from "../raft/index.ts";
@@ -14,23 +14,23 @@ enablePatches();
 const immer = new Immer({ autoFreeze: false });
 
 /**
- * What one event changed. Paths lead from the state's root; patches take it forth to the same digest, inverse patches
- * back to the same content (what comes back into a Map comes at its end).
+ * The changes that one event made, with paths from the root of the state. `patches` reproduce the digest. `inverse`
+ * restores the content but not the order: a key that is restored to a Map goes to its end.
  */
 export interface Change {
-  /** Position in the entries given, from 0. */
+  /** The zero-based position in the given entries. */
   readonly entry: number;
   readonly wall: Entry["wall"];
   readonly event: Event;
   readonly patches: readonly Patch[];
   readonly inverse: readonly Patch[];
-  /** After the event. Not to be changed: states before and after share what is equal in both. */
+  /** The state after the event. Do not mutate it: consecutive states share their unchanged parts. */
   readonly state: ClusterState;
 }
 
 /**
- * The state after the entries.
- * @param snapshot the state as of the entry before the first, packed; undefined when the entries are the log's first
+ * Returns the state after the entries.
+ * @param snapshot the encoded state before the first entry; undefined if the entries start at the beginning of the log
  */
 export function replay(
   snapshot: Uint8Array | undefined,
@@ -42,12 +42,12 @@ export function replay(
   return start;
 }
 
-/** Takes the state over an entry. */
+/** Applies an entry's events to the state, in place. */
 export function evolveBy(state: ClusterState, { time, wall, events }: Entry): void {
   for (const event of events) evolve(state, event, time, wall);
 }
 
-/** The content of an entry of the log; null for Raft's own. @throws Error if a newer version wrote it */
+/** Decodes a log entry; null for Raft's internal entries. @throws Error if a newer version wrote it */
 export function contentOf({
   index,
   payload,
@@ -61,7 +61,7 @@ export function contentOf({
   return entry.value;
 }
 
-/** Each event with its changes. Slower than replay by far: for the stretch that is looked at, not for the way there. */
+/** Yields each event with its changes. Much slower than `replay`, so use it only on the entries of interest. */
 export function* inspect(start: ClusterState, entries: Iterable<Entry>): Generator<Change, ClusterState> {
   let state = start;
   let position = 0;
@@ -78,7 +78,7 @@ export function* inspect(start: ClusterState, entries: Iterable<Entry>): Generat
   return state;
 }
 
-/** The state that a snapshot holds; the empty one without it. */
+/** Decodes a snapshot, or returns the empty state if there is none. */
 export function stateOf(snapshot: Uint8Array | undefined): Result<ClusterState, DecodeError> {
   return snapshot === undefined ? ok(createClusterState()) : decodeSnapshot(snapshot);
 }

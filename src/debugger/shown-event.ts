@@ -1,11 +1,11 @@
-// An event as people read it: its deadlines stand in the log on the cluster's own clock, and are shown as wall times.
+// Converts an event's deadlines from the cluster clock, which the log uses, to wall-clock time for display.
 import type { Millis } from "../kernel/ids.ts";
 import type { Entry } from "../state/codec.ts";
 import { EVENT_KINDS } from "../state/event-kinds/index.ts";
 import type { Event } from "../state/events.ts";
 import { shownAt } from "../state/shown-times.ts";
 
-/** @param entry in which it stands */
+/** @param entry the entry that contains the event */
 export function shownEvent(event: Event, entry: Pick<Entry, "time" | "wall">): Event {
   if (entry.time === (entry.wall as Millis)) return event;
   const shown = (moment: Millis): Millis => shownAt(entry, moment);

@@ -1,5 +1,6 @@
-// The state with which a stretch of the log begins, as bytes: the same units as in a snapshot, but tasks, which are most of
-// it, in tables. Only this version of the program reads them: they stand in a cache.
+// Encodes the anchor of a history segment, which is the state before its first entry. The encoding uses the same units
+// as a snapshot, but stores tasks, the bulk of the state, in columnar tables. Anchors are only cached, so the format
+// needs no compatibility between versions.
 
 import { BeforeImages } from "../state/checkpoint/before-images.ts";
 import { createDraft } from "../state/checkpoint/draft.ts";
@@ -15,14 +16,14 @@ type Packed = readonly [
   version: number,
   format: number,
   wall: ClusterState["wall"],
-  /** Tags and values in turn; what is in tables has one value for a whole run of the same tag. */
+  /** Alternating tags and values. Consecutive tasks with the same tag share one value, a table. */
   units: readonly unknown[],
 ];
 
 const IN_TABLES: ReadonlySet<unknown> = new Set([TAGS.task, TAGS.unreachableTask, TAGS.completedTask]);
-/** Fields of tasks whose objects are never changed in place. */
+/** Task fields whose objects are never mutated. */
 const CONSTANT: ReadonlySet<string> = new Set(["resources", "group"] satisfies (keyof Task)[]);
-/** Weight of the units in one table at most, about 100 MB: a text has an end. */
+/** The total unit weight of one table, about 100 MB. Strings have a maximum length. */
 const TABLE_WEIGHT_MAX = 100_000;
 
 export function encodeAnchor(state: ClusterState): Uint8Array {
@@ -48,10 +49,11 @@ export function encodeAnchor(state: ClusterState): Uint8Array {
   return packValue([FORMAT_VERSION, state.format, state.wall, units] satisfies Packed);
 }
 
-/** @throws Error if another version wrote it, or it is damaged */
+/** @throws Error if the anchor is corrupt or was written by another version */
 export function decodeAnchor(bytes: Uint8Array): ClusterState {
   const [version, format, wall, units] = unpackValue(bytes) as Packed;
-  if (version !== FORMAT_VERSION) throw new Error(`a state of format ${version} in the history's cache`);
+  if (version !== FORMAT_VERSION)
+    throw new Error(`the history cache contains a state of unsupported format ${version}`);
   const draft = createDraft({ addTo: () => undefined });
   for (let at = 0; at < units.length; at += 2) {
     const [tag, value] = [units[at], units[at + 1]];

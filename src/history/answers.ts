@@ -1,4 +1,4 @@
-// Questions about the cluster at a moment, by name, and their answers as data.
+// Handles requests to the history API: routes each path to a view of the cluster at a point in time.
 
 import { parse, type Resources } from "../allocator/index.ts";
 import { reportLines } from "../frameworks/diagnosis/text.ts";
@@ -31,11 +31,11 @@ export interface Question {
   /** `tasks`, or `tasks/FRAMEWORK/TASK`. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
-  /** Absent if nothing is hidden from the user who asks. */
+  /** The user's read permissions. Absent if the user may see everything. */
   readonly reader?: Reader;
 }
 
-/** What the responses read of the log. */
+/** The methods of the history reader that the views use. */
 type Past = Pick<Historian, "look" | "span" | "marks" | "newestMarks" | "events" | "part">;
 
 function filtered(historian: Historian, filter: ReadFilter): Past {
@@ -52,23 +52,23 @@ function filtered(historian: Historian, filter: ReadFilter): Past {
 }
 
 export interface Answer {
-  /** Of HTTP. */
+  /** The HTTP status code. */
   readonly status: number;
-  /** A text says what is wrong. */
+  /** The response body. A string is an error message. */
   readonly value: object | string;
 }
 
-/** What belongs to the wire and to people, and so is passed in. */
+/** Injected functions for parsing, formatting and I/O, which belong to other layers. */
 export interface Words {
-  /** Milliseconds since the epoch; NaN for what is no time. */
+  /** Returns milliseconds since the epoch, or NaN if the text is not a time. */
   readonly readTime: (text: string) => number;
-  /** By which of its names, or its id, somebody may call a task. */
+  /** Matches tasks by name or ID. */
   readonly namesTask: (name: string) => (task: Task) => boolean;
-  /** A report in lines for people. */
+  /** Formats a report as lines of text. */
   readonly whyText: (report: Readable<WhyReport>) => readonly string[];
   readonly whyAgentText: AgentText;
   readonly inflate: Inflate;
-  /** Lets others have the thread for a moment. */
+  /** Yields to the event loop. */
   readonly rest: () => Promise<void>;
 }
 
@@ -86,7 +86,7 @@ const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inf
   waiting: (state, _query, inflate) => waitingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: find(state, search, inflate) }),
 };
-/** One of a list, by its id. */
+/** Views of a single object, by ID. */
 const DETAILS: Readonly<
   Record<string, (state: ClusterState, id: string, inflate: Inflate) => object | null>
 > = {
@@ -96,7 +96,7 @@ const DETAILS: Readonly<
   services: serviceDetail,
   jobs: jobDetail,
 };
-const MOMENTS = "an entry's index, or a time such as 2026-12-21T03:12:00Z";
+const MOMENTS = "a log index or a time such as 2026-12-21T03:12:00Z";
 
 export async function answer(
   whole: Historian,
@@ -106,9 +106,9 @@ export async function answer(
   const filter = reader === undefined ? null : new ReadFilter(reader);
   const historian = filter === null ? whole : filtered(whole, filter);
   const at = momentOf(query.at, words.readTime);
-  if (at === null) return { status: 400, value: `"at" is ${MOMENTS}` };
+  if (at === null) return { status: 400, value: `"at" must be ${MOMENTS}` };
   const parts = partsOf(path);
-  if (parts === null) return { status: 400, value: `"${path}" is not encoded as a path` };
+  if (parts === null) return { status: 400, value: `Invalid percent-encoding in path "${path}"` };
   const [view = "", ...ids] = parts;
   if (view === "span") return { status: 200, value: span(historian) };
   if (view === "marks") return { status: 200, value: await marks(historian, query, words) };
@@ -126,12 +126,12 @@ export async function answer(
   if (show === undefined)
     return {
       status: 404,
-      value: `There is ${[...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"].join(", ")}`,
+      value: `Unknown view. Available views: ${[...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"].join(", ")}`,
     };
   return await seen(historian, at, ({ state }) => show(state, listQueryOf(query), words.inflate));
 }
 
-/** Null for a `%` that encodes nothing. */
+/** Returns null if the percent-encoding is invalid. */
 function partsOf(path: string): readonly string[] | null {
   try {
     return path.split("/").map(decodeURIComponent);
@@ -145,9 +145,10 @@ async function seen(historian: Past, at: Moment, show: (sight: Sight) => object 
     const shown = show(sight);
     return shown === null ? "none" : { ...momentOfSight(sight), ...shown };
   });
-  if (found === null) return { status: 404, value: "The log does not reach back so far" };
+  if (found === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
   return found === "none"
-    ? { status: 404, value: "There was none of that name then" }
+    ? { status: 404, value: "Not found at this point in time" }
     : { status: 200, value: found };
 }
 
@@ -155,7 +156,7 @@ function momentOfSight({ state, index, isNow }: Sight) {
   return { index, time: state.wall, live: isNow };
 }
 
-/** Undefined or empty is now; null for what is no moment. */
+/** Undefined or an empty string means now. Returns null for invalid input. */
 export function momentOf(text: string | undefined, readTime: Words["readTime"]): Moment | null {
   if (text === undefined || text === "" || text === "now") return { kind: "now" };
   if (/^\d{1,12}$/.test(text)) return { kind: "index", index: Number(text) };
@@ -165,7 +166,7 @@ export function momentOf(text: string | undefined, readTime: Words["readTime"]):
 
 const OF_LISTS: ReadonlySet<string> = new Set(["at", "search", "sort", "desc", "offset", "limit"]);
 
-/** Every other word is a field that must be so. */
+/** Every other parameter is a filter on the field with that name. */
 function listQueryOf(query: Readonly<Record<string, string>>): ListQuery {
   const only = Object.fromEntries(Object.entries(query).filter(([name]) => !OF_LISTS.has(name)));
   return {
@@ -209,7 +210,7 @@ async function marks(
   };
 }
 
-/** What comes to nothing: on a busy cluster that is most of the log. */
+/** Events about unused offers. They make up most of a busy cluster's log. */
 const IDLE_OFFERS: ReadonlySet<Event["kind"]> = new Set([
   "OffersMade",
   "OffersDeclined",
@@ -221,7 +222,7 @@ const NONE: typeof IDLE_OFFERS = new Set();
 
 async function events(historian: Past, query: Question["query"], { readTime }: Words): Promise<Answer> {
   const [from, to] = [momentOf(query.from, readTime), momentOf(query.to, readTime)];
-  if (from === null || to === null) return { status: 400, value: `"from" and "to" are ${MOMENTS}` };
+  if (from === null || to === null) return { status: 400, value: `"from" and "to" must be ${MOMENTS}` };
   const start: Moment = from.kind === "now" ? { kind: "index", index: 0 } : from;
   const limit = countOf(query.limit, EVENTS_ANSWERED_MAX);
   const about = query.about?.trim() || null;
@@ -230,7 +231,7 @@ async function events(historian: Past, query: Question["query"], { readTime }: W
   return { status: 200, value: found };
 }
 
-/** Of one name, on a page. */
+/** The number of reports in a brief response, if several objects have the same name. */
 const BRIEF_SUBJECTS_MAX = 5;
 
 async function whyAt(
@@ -240,7 +241,8 @@ async function whyAt(
   words: Words,
 ): Promise<Answer> {
   const wanted = needs === undefined ? null : parse(needs);
-  if (subject === "") return { status: 400, value: "Name a framework, a task or a role: subject=…" };
+  if (subject === "")
+    return { status: 400, value: "Missing parameter: subject must name a framework, task or role" };
   if (wanted?.ok === false) return { status: 400, value: `Invalid 'needs': ${wanted.error}` };
   const found = await historian.look(at, ({ state }) => {
     const past = at.kind === "wall" ? Math.max(0, at.ms - state.wall) : 0;
@@ -259,13 +261,14 @@ async function whyAt(
     });
     return withDiagnoses(shown, diagnoses);
   });
-  if (found === null) return { status: 404, value: "The log does not reach back so far" };
+  if (found === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
   return found.length === 0
-    ? { status: 404, value: `No framework, task or role was called '${subject}' then` }
+    ? { status: 404, value: `No framework, task or role named '${subject}' at this point in time` }
     : { status: 200, value: found };
 }
 
-/** The diagnosis replaces the text about the tasks of a service or a job; their other fields stay. */
+/** For a service or job, the diagnosis replaces the text of its task reports. Their other fields are unchanged. */
 function withDiagnoses(reports: readonly Readable<WhyReport>[], diagnoses: ReturnType<typeof diagnosesOf>) {
   if (diagnoses.length === 0) return reports;
   const isOwn = ({ framework }: Readable<WhyReport>) =>
@@ -278,7 +281,7 @@ function withDiagnoses(reports: readonly Readable<WhyReport>[], diagnoses: Retur
   ];
 }
 
-/** Of a service or a job that waits, the framework that keeps it is asked; `of` is its name then. */
+/** For a pending service or job, reports on its scheduler framework and sets `of` to the workload's name. */
 function briefsOn(
   state: ClusterState,
   now: Millis,
@@ -299,7 +302,7 @@ function briefsOn(
   }));
 }
 
-/** How far back where nothing is said. Milliseconds. */
+/** The default length of the simulated period. */
 const WHATIF_MS = 3_600_000;
 
 async function whatifSince(
@@ -310,15 +313,16 @@ async function whatifSince(
   const rules = readRules(weights, quotas);
   if (!rules.ok) return { status: 400, value: rules.error };
   const given = momentOf(from, readTime);
-  if (given === null) return { status: 400, value: `"from" is ${MOMENTS}` };
+  if (given === null) return { status: 400, value: `"from" must be ${MOMENTS}` };
   const start = given.kind === "now" ? hourAgo(historian) : given;
   const part = await historian.part(start, WHATIF_EVENTS_MAX);
-  if (part === null) return { status: 404, value: "The log does not reach back so far" };
+  if (part === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
   const view = await whatifView(part, rules.value, rest);
   return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
 }
 
-/** Or as far back as the log goes. */
+/** Returns one hour ago, or the start of the log if that is later. */
 function hourAgo(historian: Past): Moment {
   const { first, last } = historian.span();
   const ms = last.state.wall - WHATIF_MS;

@@ -1,10 +1,10 @@
-// A state that goes on by itself, for a fraction of what it costs to restore one. It shares with the other what no event
-// changes in place; whatever is not known to be such is copied.
+// Copies a state much faster than decoding a snapshot would. The copy shares the objects that events never mutate;
+// everything else is cloned.
 import type { ClusterState } from "../state/model.ts";
 
-/** Fields whose objects are replaced when something else is to stand there. */
+/** Fields whose objects are replaced, never mutated. */
 const REPLACED: ReadonlySet<string> = new Set(["free", "resources", "spec", "total", "wire"]);
-/** Lists of such objects. */
+/** Fields that hold arrays of such objects. */
 const LISTS_OF_REPLACED: ReadonlySet<string> = new Set(["statuses"]);
 
 export function copyState(state: ClusterState): ClusterState {

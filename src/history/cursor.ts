@@ -1,4 +1,5 @@
-// A state on its way through a stretch of the log: the next moment that is asked for is often near the one before.
+// A state that moves through one history segment. It is reused between queries, because consecutive queries tend to be
+// close in time.
 import { contentOf, evolveBy } from "../debugger/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { copyState } from "./copy-state.ts";
@@ -7,24 +8,27 @@ import type { LoggedEntry, Stretch } from "./stretch.ts";
 
 interface Place {
   readonly state: ClusterState;
-  /** Of the next of the stretch's entries. */
+  /** The position of the next entry to apply. */
   position: number;
 }
 
-/** Whoever goes back goes further back: the state is kept that is such a part of the stretch before. */
+/**
+ * A backward seek is usually followed by more, so a checkpoint is retained this fraction of the segment before the
+ * target.
+ */
 const PART_KEPT_BEHIND = 1 / 8;
 
 export class Cursor {
-  /** The index of its first entry. */
+  /** The log index of the segment's first entry. */
   readonly first: number;
-  /** The index up to which `stretch` has them. */
+  /** The log index of the last entry in `segment`. */
   last = 0;
-  /** As far as it has come; more may come to it. */
+  /** The entries so far. An open segment can still grow. */
   stretch: Stretch;
   #here: Place;
-  /** From which all between it and `#here` is near. Only copies of it go on. */
+  /** An earlier state from which backward seeks replay. Seeks advance a copy of it. */
   #behind: Place | null = null;
-  /** Of its entries, as far as they were looked at: pages ask several questions about one moment. */
+  /** Caches the wall times of entries, because the web UI sends several queries for the same point in time. */
   readonly #walls = new Map<number, number>();
 
   constructor(first: number, stretch: Stretch) {
@@ -33,12 +37,15 @@ export class Cursor {
     this.#here = { state: anchorOf(stretch), position: 0 };
   }
 
-  /** How many of its entries there were at that index. */
+  /** Returns the number of entries up to and including the log index. */
   endAt(index: number): number {
     return this.stretch.entries.findLastIndex((entry) => entry.index <= index) + 1;
   }
 
-  /** How many there were by that wall time. The last one by then counts: a clock may have been set back. */
+  /**
+   * Returns the position after the last entry at or before the wall time. Wall times are not monotonic: a clock can be
+   * set back.
+   */
   endBy(ms: number): number {
     return this.stretch.entries.findLastIndex((entry) => this.#wallOf(entry) <= ms) + 1;
   }
@@ -49,7 +56,7 @@ export class Cursor {
     return wall;
   }
 
-  /** To be read at once, and neither kept nor changed. @param position so many of its entries are in the state */
+  /** Read the result synchronously; do not retain or mutate it. @param position the number of entries to apply */
   stateAt(position: number): ClusterState {
     if (position < this.#here.position) this.#here = this.#copyBefore(position);
     this.#move(this.#here, position);
@@ -60,7 +67,7 @@ export class Cursor {
     if (this.#behind !== null && this.#behind.position > position) this.#behind = null;
     this.#behind ??= { state: anchorOf(this.stretch), position: 0 };
     const distance = Math.ceil(this.stretch.entries.length * PART_KEPT_BEHIND);
-    // It may have been left far behind by somebody who went forward in between.
+    // Forward seeks may have left the checkpoint far behind.
     this.#move(this.#behind, Math.max(0, position - distance));
     return { state: copyState(this.#behind.state), position: this.#behind.position };
   }

@@ -1,4 +1,4 @@
-// Goes through the log once, entry by entry, has the state after the newest one, and cuts what lies behind into stretches.
+// Applies the log entry by entry, holds the latest state, and splits the applied entries into history segments.
 import { contentOf } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { Entry } from "../state/codec.ts";
@@ -19,7 +19,7 @@ export interface CutStretch {
   readonly marks: readonly Mark[];
 }
 
-/** A stretch that goes on with every entry. */
+/** The segment to which new entries are appended. */
 interface OpenStretch {
   readonly anchor: Uint8Array;
   readonly first: number;
@@ -32,37 +32,37 @@ interface OpenStretch {
 
 export class Follower {
   readonly state: ClusterState;
-  /** Of the newest entry that is in the state. */
+  /** The index of the last applied entry. */
   index: number;
   readonly #watchers = new Set<(event: Event) => void>();
   readonly #afterwards: ((event: Event) => void)[] = [];
-  /** Null while nobody wants to know of what has been. */
+  /** Null until history is requested. */
   #open: OpenStretch | null = null;
 
-  /** @param state after the entry of that index, which is this one's from now on */
+  /** @param state the state after the entry at `index`; the follower takes ownership of it */
   constructor(state: ClusterState, index: number) {
     this.state = state;
     this.index = index;
   }
 
-  /** From now on what it goes through can be cut into stretches. */
+  /** Starts collecting entries into segments. */
   keep(): this {
     this.#open ??= this.#newStretch();
     return this;
   }
 
-  /** @param before is told of every event ahead of its being applied, until the returned function is called */
+  /** @param before called before each event is applied @returns a function that unsubscribes */
   watch(before: (event: Event) => void): () => void {
     this.#watchers.add(before);
     return () => void this.#watchers.delete(before);
   }
 
-  /** @param after is told of every event right after it is applied */
+  /** @param after called after each event is applied */
   watchAfter(after: (event: Event) => void): void {
     this.#afterwards.push(after);
   }
 
-  /** @throws Error for an entry of a newer version */
+  /** @throws Error if a newer version wrote the entry */
   take(entry: LoggedEntry): void {
     this.index = entry.index;
     const content = contentOf(entry);
@@ -78,7 +78,7 @@ export class Follower {
     if (this.#open !== null) note(this.#open, entry, content);
   }
 
-  /** What has been taken since the last cut. */
+  /** Returns the entries since the last cut. */
   open(): CutStretch {
     const { anchor, first, entries, marks, wallMin, wallMax } = this.#kept();
     return {
@@ -99,7 +99,7 @@ export class Follower {
     return events >= objects * STRETCH_EVENTS_PER_OBJECT;
   }
 
-  /** Ends the stretch here and begins the next. */
+  /** Closes the current segment and starts the next one. */
   cut(): CutStretch {
     const open = this.open();
     this.#open = this.#newStretch();
@@ -107,7 +107,7 @@ export class Follower {
   }
 
   #kept(): OpenStretch {
-    assert(this.#open !== null, "nothing of the past is kept");
+    assert(this.#open !== null, "the follower is not collecting history");
     return this.#open;
   }
 
@@ -131,7 +131,7 @@ function note(open: OpenStretch, entry: LoggedEntry, { wall, events }: Entry): v
   open.wallMax = Math.max(open.wallMax, wall);
 }
 
-/** The state that a stretch begins with. */
+/** Decodes the state before the segment's first entry. */
 export function anchorOf({ anchor }: Stretch): ClusterState {
   return decodeAnchor(anchor);
 }

@@ -1,4 +1,4 @@
-// Answers about any moment of the log: the state then, what happened in between, and by what a moment is found again.
+// Reads the history: the state at any point in time, the events in a range, and the timeline's marks.
 import { contentOf, describeEvent, namesOne, shownEvent } from "../debugger/index.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Entry } from "../state/codec.ts";
@@ -15,10 +15,10 @@ import type { LoggedEntry, Stretch } from "./stretch.ts";
 export type Moment =
   | { readonly kind: "now" }
   | { readonly kind: "index"; readonly index: number }
-  /** Milliseconds since the epoch. The last entry by then counts. */
+  /** Milliseconds since the epoch. Selects the last entry at or before that time. */
   | { readonly kind: "wall"; readonly ms: number };
 
-/** To be read at once, and neither kept nor changed. */
+/** Read it synchronously; do not retain or mutate it. */
 export interface Sight {
   readonly state: ClusterState;
   readonly index: number;
@@ -38,7 +38,7 @@ interface Located {
   readonly last: number;
 }
 
-/** A state, packed, and what came after it. */
+/** An encoded snapshot and the entries that follow it. */
 export interface LogPart {
   readonly snapshot: Uint8Array;
   readonly entries: readonly Entry[];
@@ -49,27 +49,27 @@ interface FoundEvents {
   readonly searchedFrom: number;
 }
 
-/** Of one stretch. */
+/** The event query as applied to one segment. */
 interface Wanted extends Omit<EventQuery, "about"> {
-  /** Only events that name one of them. */
+  /** Only events that mention one of these IDs. */
   readonly ids: ReadonlySet<string> | null;
 }
 
 interface EventQuery {
   readonly from: Moment;
   readonly to: Moment;
-  /** Only events that name this id, with the cluster's own before it or without. */
+  /** Only events that mention this ID, with or without the cluster ID as a prefix. */
   readonly about: string | null;
-  /** These are left out. */
+  /** Event kinds to exclude. */
   readonly without: ReadonlySet<Event["kind"]>;
   readonly limit: number;
-  /** Authorization; every event passes if it is left out. */
+  /** The authorization filter. Without it, all events are visible. */
   readonly isSeen?: (event: Event) => boolean;
 }
 
 export class Historian {
   readonly #shelf: Shelf;
-  /** Those that go through the log: the newest last. */
+  /** Ordered by log position, the newest last. */
   readonly #followers: readonly Follower[];
   #cursor: Cursor | null = null;
   #last: Promise<unknown> = Promise.resolve();
@@ -84,7 +84,7 @@ export class Historian {
     return { state: newest.state, index: newest.index, isNow: true };
   }
 
-  /** Null if the log does not reach back so far. @param look reads it at once */
+  /** Returns null if the point in time is before the retained log. @param look must read the state synchronously */
   look<Answer>(moment: Moment, look: (sight: Sight) => Answer): Promise<Answer | null> {
     const newest = this.#newest();
     if (moment.kind === "now" || (moment.kind === "index" && moment.index >= newest.index))
@@ -93,12 +93,12 @@ export class Historian {
       const sight = await this.#sightOf(moment);
       return sight === null ? null : look(sight);
     });
-    // One after the other: they share the cursor.
+    // Queries run one at a time, because they share the cursor.
     this.#last = answer.catch(() => undefined);
     return answer;
   }
 
-  /** The part of the log that an entry is in, with the state before that part; null if it is not kept. */
+  /** Returns the segment that contains the entry, or null if it is not retained. */
   async stretchWith(index: number): Promise<Located | null> {
     const found = this.#stretches().findLast(({ first }) => first <= index);
     if (found === undefined) return null;
@@ -106,7 +106,10 @@ export class Historian {
     return stretch === null ? null : { stretch, first: found.first, last: found.last };
   }
 
-  /** From a moment on, at most so many events; the newest ones. Null if the log does not reach back so far. */
+  /**
+   * Returns the entries after `from`, limited to the newest `eventsMax` events. Null if `from` is before the retained
+   * log.
+   */
   async part(from: Moment, eventsMax: number): Promise<LogPart | null> {
     const begin = await this.look(from, ({ index }) => index);
     if (begin === null) return null;
@@ -125,7 +128,7 @@ export class Historian {
     return snapshot === null ? null : { snapshot, entries: entries.reverse() };
   }
 
-  /** Index and wall time of the first and the last moment. */
+  /** Returns the oldest segment and the latest state. */
   span(): { readonly first: ShelvedStretch | CutStretch; readonly last: Sight } {
     const [oldest] = this.#stretches();
     return { first: oldest ?? this.#newest().open(), last: this.now() };
@@ -144,7 +147,7 @@ export class Historian {
     return thinned(found, Math.min(count, MARKS_ANSWERED_MAX));
   }
 
-  /** The newest by then, the oldest of them first. */
+  /** Returns the latest marks up to `to`, oldest first. */
   async newestMarks(to: number, count: number): Promise<readonly Mark[]> {
     let found: readonly Mark[] = [];
     for (const each of this.#stretches().toReversed()) {
@@ -156,7 +159,7 @@ export class Historian {
     return found.slice(-Math.min(count, MARKS_ANSWERED_MAX));
   }
 
-  /** The newest first, and the index from which on they are all of them. */
+  /** Returns the events newest first, and the index back to which the log was searched. */
   async events({ about, limit, ...query }: EventQuery): Promise<FoundEvents> {
     const { from, to } = query;
     const ids = about === null ? null : new Set([about, `${this.now().state.clusterId}-${about}`]);
@@ -177,7 +180,10 @@ export class Historian {
     return { events: found, searchedFrom };
   }
 
-  /** All after that entry, the newest first. One stretch at a time: the log may be far longer than what is wanted of it. */
+  /**
+   * Yields the entries after the index, newest first. Loads one segment at a time, because the log can be much longer
+   * than the range.
+   */
   async *#backTo(begin: number): AsyncGenerator<LoggedEntry> {
     for (const each of this.#stretches().toReversed()) {
       if (each.last <= begin) return;
@@ -188,11 +194,11 @@ export class Historian {
 
   #newest(): Follower {
     const newest = this.#followers.at(-1);
-    if (newest === undefined) throw new Error("nobody follows the log");
+    if (newest === undefined) throw new Error("the history reader has no log follower");
     return newest;
   }
 
-  /** On the shelf or not yet, the oldest first. */
+  /** Returns the cached and the open segments, oldest first. */
   #stretches(): readonly (ShelvedStretch | CutStretch)[] {
     const open = this.#followers
       .map((each) => each.open())
@@ -200,17 +206,17 @@ export class Historian {
     return [...this.#shelf.list(), ...open].sort((a, b) => a.first - b.first);
   }
 
-  /** Null if it is gone from the shelf. */
+  /** Returns null if the segment has been evicted from the cache. */
   async #read(found: ShelvedStretch | CutStretch): Promise<Stretch | null> {
-    if ("stretch" in found) return grown(found.stretch);
+    if ("marks" in found) return grown(found.stretch);
     const cursor = this.#cursor;
-    // More may have come to it since the cursor was there.
+    // The segment may have grown since the cursor loaded it.
     if (cursor?.first === found.first && cursor.last === found.last) return cursor.stretch;
     return await this.#shelf.read(found);
   }
 
   async #marksOf(found: ShelvedStretch | CutStretch): Promise<readonly Mark[]> {
-    return "stretch" in found ? found.marks : await this.#shelf.marks(found);
+    return "marks" in found ? found.marks : await this.#shelf.marks(found);
   }
 
   async #sightOf(moment: Exclude<Moment, { kind: "now" }>): Promise<Sight | null> {
@@ -218,7 +224,7 @@ export class Historian {
       moment.kind === "index" ? each.first <= moment.index : each.wallMin <= moment.ms,
     );
     if (found === undefined) return null;
-    // One state at a time is in memory: they may be large.
+    // States can be large, so the old cursor is released before another segment is loaded.
     if (this.#cursor?.first !== found.first) this.#cursor = null;
     const stretch = await this.#read(found);
     if (stretch === null) return null;
@@ -236,7 +242,7 @@ export class Historian {
   }
 }
 
-/** As it is now: more comes to it. */
+/** Copies an open segment, which continues to grow. */
 function grown({ anchor, entries }: Stretch): Stretch {
   return { anchor, entries: [...entries] };
 }

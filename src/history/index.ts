@@ -1,4 +1,4 @@
-// The cluster at any moment of its log, for those who ask often: pages, commands, tools.
+// Indexed access to the cluster's state at any point in its log, for the web UI, the CLI and other tools.
 export { type Answer, answer, type Question, type Words } from "./answers.ts";
 export { anchorOf, Follower } from "./follower.ts";
 export { Historian } from "./historian.ts";

@@ -1,20 +1,22 @@
-// Bounds of what is kept about the past beside the log, and of answers about it.
+// Limits of the history cache and of history responses.
 
-/** A stretch has at least so many events: to replay them takes about as long as to restore a state of 10,000 tasks. */
+/**
+ * The minimum size of a segment. Replaying this many events takes about as long as decoding a state with 10,000 tasks.
+ */
 export const STRETCH_EVENTS_MIN = 12_000;
-/** And so many for each task and agent of its state: where that is large, restoring it takes the longer part. */
+/** A segment also needs this many events per task and agent, because decoding a large state dominates the seek time. */
 export const STRETCH_EVENTS_PER_OBJECT = 0.5;
-/** Packed. Older stretches go first: the log itself keeps what its archive keeps. */
+/** The compressed size of the cache. The oldest segments are evicted first; the log's own retention is not affected. */
 export const STRETCHES_BYTES_MAX = 1_073_741_824;
-/** Unpacked. */
+/** The uncompressed size of one segment. */
 export const STRETCH_BYTES_MAX = 1_073_741_824;
-/** Of one stretch; the others of it are not told of as marks. */
+/** A segment with more marks is downsampled. */
 export const MARKS_PER_STRETCH_MAX = 200;
 export const MARKS_ANSWERED_MAX = 500;
 export const EVENTS_ANSWERED_MAX = 1_000;
-/** For one question, the newest first: the answer says how far back it went. */
+/** The number of segments that one query searches, newest first. The response says how far back the search went. */
 export const STRETCHES_SEARCHED_MAX = 10;
 export const ROWS_ANSWERED_MAX = 1_000;
 export const ROWS_ANSWERED_DEFAULT = 100;
-/** That are lived through again for one question, the newest ones: some seconds of work, with rests. */
+/** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;

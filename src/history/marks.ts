@@ -1,4 +1,4 @@
-// Events by which somebody finds a moment again: elections, agents that were lost, tasks that failed, orders of operators.
+// Marks are the notable events on the timeline: elections, lost agents, failed tasks, deployments and operator actions.
 
 import { describeEvent } from "../debugger/index.ts";
 import { isTerminal } from "../kernel/task-states.ts";
@@ -23,7 +23,7 @@ interface Told {
   readonly text: string;
 }
 
-/** @param state before the event @returns null for what is no mark */
+/** @param state the state before the event @returns null if the event is not notable */
 export function markOf(
   event: Event,
   at: { readonly index: number; readonly wall: number },
@@ -38,15 +38,15 @@ function toldOf(event: Event, state: ClusterState): Told | null {
     case "LeaderElected":
       return { kind: "election", text: electionText(event, state) };
     case "AgentRegistered":
-      return { kind: "agent", text: `Agent ${placeOf(event.spec)} joined` };
+      return { kind: "agent", text: `Agent ${placeOf(event.spec)} registered` };
     case "AgentUnreachable":
-      return { kind: "agent", text: `Agent ${hostOf(event, state)} is out of reach` };
+      return { kind: "agent", text: `Agent ${hostOf(event, state)} became unreachable` };
     case "AgentRemoved":
-      return { kind: "agent", text: `Agent ${hostOf(event, state)} left` };
+      return { kind: "agent", text: `Agent ${hostOf(event, state)} was removed` };
     case "AgentDrainStarted":
-      return { kind: "agent", text: `Agent ${hostOf(event, state)} drains${byWhom(event)}` };
+      return { kind: "agent", text: `Agent ${hostOf(event, state)} started draining${byWhom(event)}` };
     case "FrameworkRemoved":
-      return { kind: "framework", text: `Framework ${nameOf(event, state)} ended${byWhom(event)}` };
+      return { kind: "framework", text: `Framework ${nameOf(event, state)} was removed${byWhom(event)}` };
     case "TaskStatusUpdated": {
       const name = event.status.state;
       return isFailure(name) ? { kind: "failure", text: `Task ${event.taskId}: ${wordsOf(name)}` } : null;
@@ -62,7 +62,7 @@ function toldOf(event: Event, state: ClusterState): Told | null {
 
 function electionText({ memberId, term }: EventOf<"LeaderElected">, { leader }: ClusterState): string {
   const isOther = leader !== null && leader.memberId !== memberId;
-  return `Master ${memberId} leads${isOther ? ` in place of ${leader.memberId}` : ""}, in term ${term}`;
+  return `Master ${memberId} was elected leader${isOther ? `, replacing ${leader.memberId}` : ""} (term ${term})`;
 }
 
 function hostOf({ agentId }: { readonly agentId: EventOf<"AgentRemoved">["agentId"] }, state: ClusterState) {
@@ -70,7 +70,7 @@ function hostOf({ agentId }: { readonly agentId: EventOf<"AgentRemoved">["agentI
   return spec === undefined ? agentId : placeOf(spec);
 }
 
-/** Several may be on one machine. */
+/** Includes the port, because several agents can run on one host. */
 function placeOf({ hostname, port }: AgentSpec): string {
   return `${hostname}:${port}`;
 }
@@ -87,7 +87,7 @@ function isFailure(state: string): boolean {
   return isTerminal(state) && state !== "TASK_FINISHED" && state !== "TASK_KILLED";
 }
 
-/** `TASK_GONE_BY_OPERATOR`: "gone by operator". */
+/** Turns `TASK_GONE_BY_OPERATOR` into "gone by operator". */
 function wordsOf(state: string): string {
   return state.replace("TASK_", "").replaceAll("_", " ").toLowerCase();
 }
@@ -103,7 +103,7 @@ function withRequests(
   };
 }
 
-/** The services put a key for each change that they begin to carry out. */
+/** The services framework stores one key with this prefix for each deployment. */
 const DEPLOYMENTS = "deployment/";
 
 function deploymentMark({ store, put }: EventOf<"StoreChanged">, { stores }: ClusterState): Told | null {
@@ -115,7 +115,10 @@ function deploymentMark({ store, put }: EventOf<"StoreChanged">, { stores }: Clu
   return { kind: "deployment", text: `Deployment${ids.size > 0 ? ` of ${[...ids].join(", ")}` : ""}` };
 }
 
-/** At most so many, spread over the whole: of those that stand close together the rarer kinds stay. */
+/**
+ * Downsamples evenly to at most `count` marks. Task failures and framework removals are dropped if the other marks fill
+ * the limit.
+ */
 export function thinned(marks: readonly Mark[], count: number): readonly Mark[] {
   if (marks.length <= count) return marks;
   const rare = marks.filter(({ kind }) => kind !== "failure" && kind !== "framework");

@@ -1,4 +1,4 @@
-// Which part of what people look at an event changes: a page asks anew only for what it shows.
+// Tracks which parts of the cluster state have changed, so that the web UI refetches only the affected views.
 import type { Event } from "../state/events.ts";
 import type { Follower } from "./follower.ts";
 import { markOf } from "./marks.ts";
@@ -14,22 +14,22 @@ type Part =
   | "stores"
   | "marks";
 
-/** What has been committed since it was told last. */
+/** The changes that were committed since the previous notification. */
 export interface News {
   readonly index: number;
-  /** Of the newest entry; milliseconds since the epoch. */
+  /** The time of the latest entry, in milliseconds since the epoch. */
   readonly time: number;
   readonly touched: readonly Part[];
 }
 
-/** A part of which there is always something new is told of so many times at once, and then once in each such stretch of time. */
+/** The rate limit for each part: a burst of this many notifications, then one per interval. */
 const AT_ONCE_MAX = 3;
 const STRETCH_MS = 1_000;
 
 export class NewsDesk {
   readonly #follower: Follower;
   readonly #touched = new Set<Part>();
-  /** How often each was told of, less what has been forgiven since. */
+  /** A leaky bucket per part: its notifications, minus one for each elapsed interval. */
   readonly #told = new Map<Part, number>();
   #stretch = 0;
 
@@ -44,9 +44,9 @@ export class NewsDesk {
   }
 
   /**
-   * What has come since it was asked for last. All parts that change without end are told of together, so that those who ask
-   * for them then ask the same at the same time.
-   * @param nowMs by any clock that only goes forward
+   * Returns the changes since the previous call. Rate-limited parts are released together, so that clients send the
+   * same queries at the same time and can share responses.
+   * @param nowMs any monotonic clock
    */
   take(nowMs: number): News {
     this.#forgive(Math.floor(nowMs / STRETCH_MS));
@@ -65,10 +65,10 @@ export class NewsDesk {
   }
 }
 
-/** Only whether there is a mark counts here. */
+/** A placeholder: only the existence of a mark matters here. */
 const NOWHERE = { index: 0, wall: 0 };
 
-/** Null for what nobody sees. */
+/** Null for events that affect no view. */
 const PART_OF: { readonly [Kind in Event["kind"]]: Part | null } = {
   ClusterFounded: "cluster",
   FormatRaised: null,

@@ -1,4 +1,5 @@
-// Stretches on disk, by name: what the log had there, and when. A cache: whatever is lost is made again from the log.
+// The on-disk cache of history segments. File names encode each segment's index and time range. Lost segments are
+// rebuilt from the log.
 import type { Disk } from "../kernel/ports.ts";
 import type { Compressor } from "../log/index.ts";
 import { FORMAT_VERSION } from "../state/migrations/index.ts";
@@ -6,17 +7,17 @@ import { STRETCH_BYTES_MAX, STRETCHES_BYTES_MAX } from "./limits.ts";
 import type { Mark } from "./marks.ts";
 import { packStretch, type Stretch, unpackStretch } from "./stretch.ts";
 
-/** What its name says of it. */
+/** The metadata in a segment's file name. */
 export interface ShelvedStretch {
   readonly first: number;
   readonly last: number;
-  /** Least and greatest wall time of its entries: a clock that was set back says some times twice. */
+  /** The minimum and maximum wall time of the entries. Ranges can overlap if a clock was set back. */
   readonly wallMin: number;
   readonly wallMax: number;
   readonly suffix: string;
 }
 
-/** In which form they are written: others are removed, and made again. */
+/** The file format. Segments in another format are deleted and rebuilt. */
 const KIND = `stretch-2-${FORMAT_VERSION}`;
 const MARKS = ".marks";
 const NAME = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{12})-([0-9a-f]{12})\.([a-z0-9-]+)(\.[a-z]+)$/;
@@ -26,7 +27,7 @@ export class Shelf {
   readonly #compressors: readonly [Compressor, ...Compressor[]];
   readonly #stretches: (ShelvedStretch & { readonly bytes: number })[] = [];
   readonly #marks = new Map<string, Promise<readonly Mark[]>>();
-  /** By name, what is on its way to the disk. */
+  /** Segments that are still being written, by file name. */
   readonly #unwritten = new Map<string, { readonly stretch: Stretch; readonly marks: readonly Mark[] }>();
 
   private constructor(disk: Disk, compressors: readonly [Compressor, ...Compressor[]]) {
@@ -34,29 +35,29 @@ export class Shelf {
     this.#compressors = compressors;
   }
 
-  /** @param disk a folder of its own */
+  /** @param disk a directory dedicated to this cache */
   static async open(disk: Disk, compressors: readonly [Compressor, ...Compressor[]]): Promise<Shelf> {
     const shelf = new Shelf(disk, compressors);
     for (const name of await disk.list("")) {
       const found = parseName(name.replace(MARKS, ""));
       if (found === null) {
-        // A draft, or of a kind that is no more. What is not its own it leaves alone.
+        // Removes temporary files and segments of other formats, but no unrelated files.
         if (name.includes(".stretch")) await disk.remove(name);
       } else if (!name.endsWith(MARKS)) shelf.#stretches.push({ ...found, bytes: await sizeOf(disk, name) });
     }
     shelf.#stretches.sort((a, b) => a.first - b.first);
-    // Whoever died while the past was read left a hole before what is newer: that is read again.
+    // A crash during indexing can leave a gap. The segments after the gap are dropped and rebuilt.
     const whole = shelf.#stretches.findIndex(({ last }, i, all) => all[i + 1]?.first !== last + 1) + 1;
     for (const each of shelf.#stretches.slice(whole)) await shelf.remove(each);
     return shelf;
   }
 
-  /** The oldest first. */
+  /** Returns the segments, oldest first. */
   list(): readonly ShelvedStretch[] {
     return this.#stretches;
   }
 
-  /** It is found at once: whoever gives it away has it no more. */
+  /** The segment is readable immediately, before the write finishes, because the follower no longer has it. */
   async add(stretch: Stretch, place: Omit<ShelvedStretch, "suffix">, marks: readonly Mark[]): Promise<void> {
     const [compressor] = this.#compressors;
     const shelved = { ...place, suffix: compressor.suffix, bytes: 0 };
@@ -75,7 +76,7 @@ export class Shelf {
     await this.#makeRoom();
   }
 
-  /** Null if it is gone, or no longer what it was. */
+  /** Returns null if the file is missing or corrupt. */
   async read(shelved: ShelvedStretch): Promise<Stretch | null> {
     const name = nameOf(shelved);
     const unwritten = this.#unwritten.get(name);
@@ -87,7 +88,7 @@ export class Shelf {
     return bytes === null ? null : unpackStretch(bytes);
   }
 
-  /** Read once: pages ask for all of them each second. */
+  /** Cached in memory, because the web UI requests all marks every second. */
   marks(shelved: ShelvedStretch): Promise<readonly Mark[]> {
     const name = nameOf(shelved);
     const unwritten = this.#unwritten.get(name);
@@ -138,7 +139,7 @@ function parseName(name: string): ShelvedStretch | null {
   return { first, last, wallMin, wallMax, suffix: found[6] ?? "" };
 }
 
-/** Whole or not at all; not durable: what is lost is made again. */
+/** Writes atomically but without fsync: lost files are rebuilt. */
 async function write(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
   const draft = `${name}.draft`;
   await disk.remove(draft);
@@ -160,7 +161,7 @@ async function sizeOf(disk: Disk, name: string): Promise<number> {
   }
 }
 
-/** JSON with everything beyond ASCII escaped, so that a byte is a character. */
+/** Escapes all non-ASCII characters in the JSON, so that each character is one byte. */
 function textBytes(json: string): Uint8Array {
   const ascii = json.replace(
     /[^ -~]/g,

@@ -1,4 +1,5 @@
-// A part of the log with the state before it, as bytes: enough to have the state after each of its entries.
+// The binary format of a history segment: a range of log entries and the state before them, which together give the
+// state after each entry.
 
 export interface LoggedEntry {
   readonly index: number;
@@ -6,7 +7,7 @@ export interface LoggedEntry {
 }
 
 export interface Stretch {
-  /** The state before the first entry, packed. */
+  /** The encoded state before the first entry. */
   readonly anchor: Uint8Array;
   readonly entries: readonly LoggedEntry[];
 }
@@ -32,7 +33,7 @@ export function packStretch({ anchor, entries }: Stretch): Uint8Array {
   return bytes;
 }
 
-/** Null for what `packStretch` did not make. Its parts are views of the bytes. */
+/** Returns null for invalid input. The result shares memory with `bytes`. */
 export function unpackStretch(bytes: Uint8Array): Stretch | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length < HEAD_BYTES || view.getUint32(0) !== MAGIC) return null;

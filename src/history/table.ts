@@ -1,9 +1,9 @@
-// Many records of a kind as columns: restored far quicker than one by one, for what many of them say is there once, and
-// texts are cut out of one long text. Records come back with their fields in their order.
+// A columnar encoding for many similar records. It decodes much faster than separate records, because repeated values
+// are stored once and strings are sliced from one long string. Field order is preserved.
 
 export interface Table {
   readonly shapes: readonly Shape[];
-  /** The shape of each record; null while there is one. */
+  /** The index of each record's shape; null if there is only one shape. */
   readonly order: readonly number[] | null;
 }
 
@@ -19,21 +19,24 @@ type Column =
   | { readonly kind: "few"; readonly values: readonly unknown[]; readonly numbers: readonly number[] }
   /** A length of -1 is null. */
   | { readonly kind: "texts"; readonly text: string; readonly lengths: readonly number[] }
-  /** Lists of records. */
+  /** Each value is an array of records. */
   | { readonly kind: "lists"; readonly table: Table; readonly lengths: readonly number[] }
   | { readonly kind: "any"; readonly values: readonly unknown[] };
 
 type Row = Record<string, unknown>;
 
-/** What many records say: there are so many records for each different value, but for the first ones. */
+/**
+ * A column is dictionary-encoded if it has this many records per distinct value, not counting the first FIRST_VALUES
+ * distinct values.
+ */
 const RECORDS_PER_VALUE_MIN = 4;
 const FIRST_VALUES = 64;
-/** An equal object is looked for among so many that were met last. */
+/** An object is compared with at most this many of the most recent distinct values. */
 const OBJECTS_COMPARED_MAX = 16;
 
 const NOTHING_CONSTANT: ReadonlySet<string> = new Set();
 
-/** @param constant fields whose objects are never changed in place, so that equal ones may become one */
+/** @param constant fields whose objects are never mutated, so that equal objects can be shared */
 export function tableOf(records: readonly object[], constant = NOTHING_CONSTANT): Table {
   const groups: Group[] = [];
   const order: number[] = [];
@@ -61,7 +64,10 @@ function groupOf(record: object, groups: Group[]): Group {
   return group;
 }
 
-/** In this order, and no others. Called for each record: a list of its own would take longer than all else. */
+/**
+ * Whether the record has exactly these fields in this order. Avoids `Object.keys`, whose allocation would dominate the
+ * encoding time.
+ */
 function hasFields(record: object, names: readonly string[]): boolean {
   let count = 0;
   for (const name in record) if (name !== names[count++]) return false;
@@ -86,7 +92,7 @@ function columnOf(values: readonly unknown[], isConstant: boolean): Column {
   return { kind: "texts", text: values.join(""), lengths: values.map((text) => text?.length ?? -1) };
 }
 
-/** Lists in lists, and Maps, would come back as something else. */
+/** Nested arrays and Maps would not survive a round trip through a table. */
 function isListOfRecords(value: unknown): value is readonly object[] {
   return Array.isArray(value) && value.every(isRecord);
 }
@@ -103,7 +109,7 @@ function isTextOrNull(value: unknown): value is string | null {
   return typeof value === "string" || value === null;
 }
 
-/** Null if too many are different. */
+/** Returns null if there are too many distinct values. */
 function fewOf(values: readonly unknown[]): Column | null {
   const known = new Map<unknown, number>();
   const different: unknown[] = [];
@@ -112,7 +118,7 @@ function fewOf(values: readonly unknown[]): Column | null {
     let number = known.get(value);
     if (number === undefined) {
       number = equalOf(value, different) ?? different.push(value) - 1;
-      // Given up early: to look for a long text takes longer than to write it.
+      // Gives up early, because looking up a long string costs more than writing it.
       if (different.length > FIRST_VALUES + numbers.length / RECORDS_PER_VALUE_MIN) return null;
       known.set(value, number);
     }
@@ -123,7 +129,7 @@ function fewOf(values: readonly unknown[]): Column | null {
     : { kind: "few", values: different, numbers };
 }
 
-/** Where an equal object stands that was met not long ago. */
+/** Returns the index of an equal object among the most recent distinct values. */
 function equalOf(value: unknown, different: readonly unknown[]): number | undefined {
   if (isPlain(value)) return undefined;
   const end = Math.max(0, different.length - OBJECTS_COMPARED_MAX);
@@ -131,7 +137,7 @@ function equalOf(value: unknown, different: readonly unknown[]): number | undefi
   return undefined;
 }
 
-/** The same data in the same order; Maps and the like are the same only if they are one. */
+/** Deep equality, including key order. Maps and other class instances are compared by identity. */
 function isSame(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -153,7 +159,7 @@ export function recordsOf({ shapes, order }: Table): readonly object[] {
 }
 
 function rowsOf({ names, count, columns }: Shape): readonly Row[] {
-  // Copies of one object with all fields are made faster than objects that get one field after the other.
+  // Cloning a template that has all fields is faster than adding the fields one by one.
   const model: Row = {};
   const changing: { readonly name: string; readonly values: readonly unknown[] }[] = [];
   for (const [i, name] of names.entries()) {

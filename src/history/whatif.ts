@@ -1,4 +1,5 @@
-// The newest part of the log, lived through again under other weights and quotas: what a page draws as before and after.
+// The what-if view: simulates the most recent part of the log with other weights and quotas, and returns the series
+// that the web UI plots.
 import { parseMillis, WEIGHT_MILLIS_MAX } from "../allocator/index.ts";
 import { type Row, type WhatifReport, whatif } from "../debugger/index.ts";
 import { asId } from "../kernel/ids.ts";
@@ -6,16 +7,16 @@ import { err, ok, type Result } from "../kernel/result.ts";
 import type { QuotaAmounts, RoleQuota, RoleWeight } from "../state/events.ts";
 import type { LogPart } from "./historian.ts";
 
-/** Weights by role, and quotas: null takes one away. */
+/** Weights and quotas by role. A null quota removes the role's quota. */
 export interface OtherRules {
   readonly weights: readonly RoleWeight[];
   readonly quotas: readonly RoleQuota[];
 }
 
-/** Of each curve: enough for a picture as wide as a page. */
+/** The number of points per series, enough for a full-width chart. */
 const POINTS = 100;
 
-/** @param rest lets others have the thread for a moment */
+/** @param rest yields to the event loop */
 export async function whatifView(
   part: LogPart,
   rules: OtherRules,
@@ -60,22 +61,28 @@ function thinned(values: readonly number[]): readonly number[] {
   return values.filter((_, i) => Math.floor(i / step) !== Math.floor((i - 1) / step));
 }
 
-/** `weights=eng:2,ops:1`, `quotas=eng cpus:2/8,ops none`: guarantee and limit, either of which may be left out. */
+/**
+ * Parses `weights=eng:2,ops:1` and `quotas=eng cpus:2/8,ops none`. `2/8` is the guarantee and the limit; either can be
+ * omitted.
+ */
 export function readRules(weights = "", quotas = ""): Result<OtherRules, string> {
   const rules = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[] };
   for (const text of partsOf(weights)) {
     const [, role = "", amount = ""] = /^(.+):([\d.]+)$/.exec(text) ?? [];
     const millis = parseMillis(amount);
     if (!millis.ok || millis.value < 1 || millis.value > WEIGHT_MILLIS_MAX)
-      return err(`The weight "${text}" is not of the form role:2`);
+      return err(`Invalid weight "${text}": expected the form role:2`);
     rules.weights.push({ role: asId(role), weightMillis: millis.value });
   }
   for (const text of partsOf(quotas)) {
     const quota = readQuota(text);
-    if (quota === null) return err(`The quota "${text}" is not of the form "role cpus:2/8" or "role none"`);
+    if (quota === null)
+      return err(`Invalid quota "${text}": expected the form "role cpus:2/8" or "role none"`);
     rules.quotas.push(quota);
   }
-  return rules.weights.length + rules.quotas.length === 0 ? err("Give other weights or quotas") : ok(rules);
+  return rules.weights.length + rules.quotas.length === 0
+    ? err("Specify at least one weight or quota")
+    : ok(rules);
 }
 
 function partsOf(text: string): readonly string[] {

@@ -1,5 +1,5 @@
-// Why something waits, for a page: what it needs, whether any agent has so much, how its turn stands, and of thousands of agents
-// the few that come closest.
+// A short scheduling report for the web UI: the request, whether it fits on any agent, the allocation order, and the
+// few agents that come closest.
 import { type AgentVerdict, parse, type Resources, scalarOf } from "../allocator/index.ts";
 import { asId, type Millis } from "../kernel/ids.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -13,7 +13,7 @@ import {
 } from "../state/why.ts";
 import { type Needs, needsOf, roomFor } from "./views/waiting.ts";
 
-/** What the allocator says of one agent, in words. */
+/** Formats the allocator's verdict on one agent. */
 export type AgentText = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
 
 const AGENTS_SHOWN_MAX = 8;
@@ -52,7 +52,7 @@ export function whyBrief(
 
 type Level = NonNullable<Readable<WhyReport>["roles"]>[number]["levels"][number];
 
-/** Frameworks by their names, where they stand by their ids. */
+/** Replaces framework IDs with framework names. */
 function named({ frameworks }: ClusterState, level: Level): Level {
   const nameOf = (name: string): string => frameworks.get(asId(name))?.spec.name ?? name;
   const shown = <Part extends { readonly name: string }>(part: Part): Part => ({
@@ -70,7 +70,7 @@ function agentRow(
   const entry = allocator.agents.get(asId(agentId));
   return {
     id: agentId,
-    /** Several may be on one machine. */
+    /** Includes the port, because several agents can run on one host. */
     host: `${hostname}:${agents.get(asId(agentId))?.spec.port}`,
     verdict: verdict.kind,
     text,
@@ -79,7 +79,7 @@ function agentRow(
   };
 }
 
-/** Those that would be offered first; then the largest in what is needed most. */
+/** Sorts the agents that would be offered first, then by capacity of the request's dominant resource. */
 function nearestOf(
   { allocator }: ClusterState,
   agents: readonly AgentView[],
@@ -99,7 +99,7 @@ function amountsOf(resources: Resources): Needs {
   return Object.fromEntries(scalars.map(({ name }) => [name, scalarOf(resources, name) / MILLIS]));
 }
 
-/** Null for nothing. */
+/** Returns null for an empty request. */
 function asResources(needs: Needs): Resources | null {
   const amounts = Object.entries(needs).map(([name, amount]) => `${name}:${amount}`);
   const resources = parse(amounts.join(";"));

@@ -1,4 +1,4 @@
-// Which entry broke a condition: found as `git bisect` does, with a look at a few states of a long log.
+// Finds the log entry at which a condition changed, by binary search like `git bisect`.
 import type { Event } from "../../state/events.ts";
 import { inspect } from "../replay.ts";
 import { type Expression, holds } from "./expression.ts";
@@ -7,16 +7,16 @@ import { findStop } from "./stops.ts";
 
 export interface Break {
   readonly index: number;
-  /** What the condition is from there on; it was the other before. */
+  /** The value of the condition from this entry on; before it, the condition had the opposite value. */
   readonly isTrue: boolean;
-  /** Of its events the one that did it, from 0. */
+  /** The zero-based position of the event that changed the condition. */
   readonly event: number;
   readonly events: readonly Event[];
 }
 
 /**
- * An entry between the two after which the condition is another than before it; if it is the same at both ends, the first
- * one on the way, and null if there is none.
+ * Finds an entry between `from` and `to` at which the condition changes. If the condition has the same value at both
+ * ends, scans for the first change and returns null if there is none.
  */
 export async function bisect(
   past: Past,
@@ -49,7 +49,7 @@ async function firstBreak(
     text: condition.text,
     of: (state: Parameters<Expression["of"]>[0]) => holds(condition.of(state)),
   };
-  // What comes after the end is not searched.
+  // Limits the search to `to`.
   const hit = await findStop({ ...past, last: to }, from, 1, [{ events: null, condition: null, watched }]);
   return hit === null || hit.index > to ? null : await breakAt(past, condition, hit.index, !atStart);
 }

@@ -1,4 +1,4 @@
-// What is different between two moments, thing by thing: what came, what went, and what is otherwise now.
+// Compares two states object by object, and reports which objects were added, removed or changed.
 
 import { maxOf } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -6,16 +6,16 @@ import { storeIdOf } from "../../state/stores.ts";
 import { FACTS, TABLES, type Value } from "./tables.ts";
 
 export interface Difference {
-  /** `task`, `agent`, `leader` … */
+  /** The object's kind: `task`, `agent`, `leader` and so on. */
   readonly what: string;
-  /** Null for what there is one of. */
+  /** Null for singletons such as the leader. */
   readonly id: string | null;
   readonly change: "came" | "went" | "changed";
-  /** By the names of columns; of what came or went what it has, or had. */
+  /** The changed columns by name. For an added or removed object, all of its columns. */
   readonly fields: Readonly<Record<string, { readonly from: Value; readonly to: Value }>>;
 }
 
-/** What was seen of a state, which itself may not be kept. By kind and id. */
+/** The compared columns of every object, by kind and ID. Unlike the state, it can be retained. */
 export type Sight = ReadonlyMap<string, Seen>;
 
 interface Seen {
@@ -24,7 +24,7 @@ interface Seen {
   readonly fields: Readonly<Record<string, Value>>;
 }
 
-/** Amounts that follow from tasks and offers would repeat what these say. */
+/** Usage columns are left out, because they only repeat the changes of tasks and offers. */
 const COMPARED: Readonly<Record<string, readonly string[]>> = {
   agents: ["host", "state", "kept_out", "cpus", "mem", "disk", "gpus"],
   frameworks: ["name", "state", "roles", "suppressed"],

@@ -1,28 +1,28 @@
-// What a debugger needs of a log, whoever keeps it: any state quickly, and parts of the log to go through.
+// The debugger's interface to a log: fast access to the state at any index, and iteration by segment.
 import type { Entry } from "../../state/codec.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { NamesTask } from "./tables.ts";
 
 export interface Past {
-  /** The state is known after this entry, 0 for the beginning of all, and after each one up to the last. */
+  /** The state is available after every entry from `first` to `last`. Index 0 is the empty state. */
   readonly first: number;
   readonly last: number;
   readonly namesTask: NamesTask;
-  /** @param read looks at once, and neither keeps nor changes the state */
+  /** @param read must be synchronous, and must not retain or mutate the state */
   look<Answer>(index: number, read: (state: ClusterState) => Answer): Promise<Answer>;
-  /** The part with that entry, which is after the first and not after the last. */
+  /** Returns the segment that contains the entry. Requires `first < index <= last`. */
   part(index: number): Promise<Part>;
-  /** Lets others work for a moment. Rejects when somebody has had enough. */
+  /** Yields to the event loop. Rejects if the user has canceled. */
   pause(): Promise<void>;
 }
 
-/** A stretch of the log. */
+/** A contiguous range of log entries. */
 export interface Part {
   readonly first: number;
   readonly last: number;
-  /** Before its first entry; a new one each time, to be changed. */
+  /** Returns a new, mutable copy of the state before the first entry. */
   start(): ClusterState;
-  /** Those that say something, in their order. */
+  /** The entries in log order, without Raft's internal ones. */
   entries(): Iterable<PastEntry>;
 }
 
@@ -31,13 +31,13 @@ export interface PastEntry {
   readonly content: Entry;
 }
 
-/** The entries after that one, in their order. */
+/** Yields the entries after `index`, in log order. */
 export async function* entriesAfter(past: Past, index: number): AsyncGenerator<PastEntry> {
   for await (const part of partsFrom(past, index + 1, 1))
     for (const entry of part.entries()) if (entry.index > index) yield entry;
 }
 
-/** That entry and those before it, backwards. */
+/** Yields the entry at `index` and all earlier ones, newest first. */
 export async function* entriesUpTo(past: Past, index: number): AsyncGenerator<PastEntry> {
   for await (const part of partsFrom(past, index, -1)) {
     const entries = [...part.entries()].filter((entry) => entry.index <= index);
@@ -45,12 +45,12 @@ export async function* entriesUpTo(past: Past, index: number): AsyncGenerator<Pa
   }
 }
 
-/** The part with that entry, and those after it or (-1) before it. */
+/** Yields the segment that contains `index`, then the later ones (direction 1) or the earlier ones (-1). */
 export async function* partsFrom(past: Past, index: number, direction: 1 | -1): AsyncGenerator<Part> {
   for (let next = index; next > past.first && next <= past.last; ) {
     await past.pause();
     const part = await past.part(next);
-    // Behind the last part there may be entries of Raft's own, which are in none.
+    // The log can end with Raft's internal entries, which belong to no segment.
     if (direction === 1 && part.last < next) return;
     yield part;
     next = direction === 1 ? part.last + 1 : part.first - 1;

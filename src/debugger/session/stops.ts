@@ -1,4 +1,4 @@
-// Where going through the log stops: at events, where a condition comes true, or where a value changes.
+// Breakpoints: finds the next entry that has a matching event, makes a condition true, or changes a watched value.
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { evolveBy } from "../replay.ts";
@@ -6,7 +6,9 @@ import { type Expression, holds } from "./expression.ts";
 import { type Part, type Past, partsFrom } from "./past.ts";
 import type { Value } from "./tables.ts";
 
-/** Without events it stops where the condition comes true; with `watched` where that has another value than before. */
+/**
+ * Without `events`, it triggers when the condition becomes true. With `watched`, it triggers when that value changes.
+ */
 export interface Stop {
   readonly events: EventTest | null;
   readonly condition: Expression | null;
@@ -14,27 +16,27 @@ export interface Stop {
 }
 
 export interface EventTest {
-  /** Ids that it must name, one of each. */
+  /** The event must mention at least one ID from each set. */
   readonly about: readonly ReadonlySet<string>[];
-  /** What its line must have, in any case. */
+  /** Lowercase substrings that the event's text must contain, ignoring case. */
   readonly words: readonly string[];
   readonly lineOf: (event: Event) => string;
 }
 
 export interface Hit {
   readonly index: number;
-  /** Position in the stops given. */
+  /** The index of the breakpoint in the given list. */
   readonly stop: number;
-  /** Of what is watched. */
+  /** The old and new value of the watched expression. */
   readonly change: { readonly from: Value; readonly to: Value } | null;
 }
 
-/** Entries between two looks whether somebody has had enough. */
+/** The number of entries between two checks for cancellation. */
 const ENTRIES_AT_ONCE = 500;
 
 /**
- * The first entry after this one at which one of them stops, or the last before it.
- * @param index where the search begins: that entry itself does not count
+ * Returns the nearest entry in the given direction that triggers one of the breakpoints.
+ * @param index where the search starts; this entry is excluded
  */
 export async function findStop(
   past: Past,
@@ -88,7 +90,7 @@ export function isMeant(event: Event, { about, words, lineOf }: EventTest): bool
   return words.every((word) => line.includes(word));
 }
 
-/** One of them anywhere in it, as a text of its own. */
+/** Whether any string nested in the value equals one of the IDs. */
 export function namesOne(value: unknown, ids: ReadonlySet<string>): boolean {
   if (typeof value === "string") return ids.has(value);
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;

@@ -1,5 +1,5 @@
-// The state as tables that people can ask of: agents, frameworks, tasks, offers, roles. A cell is worked out when somebody
-// asks for it, for there may be hundreds of thousands. What frameworks keep in their stores is in none of them.
+// Exposes the state as queryable tables: agents, frameworks, tasks, offers and roles. Cells are computed lazily,
+// because a table can have hundreds of thousands of rows. The frameworks' key-value stores are not included.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import { addressText } from "../../kernel/address.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
@@ -10,21 +10,21 @@ import { usesOf } from "../../state/usage.ts";
 export type Value = number | string | boolean | null;
 
 export interface Table {
-  /** What one of it is called: `task`. */
+  /** The singular of the table's name: `task`. */
   readonly one: string;
   readonly columns: readonly string[];
-  /** What the column `state` may say. */
+  /** The possible values of the `state` column. */
   readonly states: readonly string[];
   rows(state: ClusterState): Iterable<Row>;
 }
 
 export interface Row {
   cell(column: string): Value;
-  /** Whether it has that id, name or address. */
+  /** Whether the row has this ID, name or address. */
   isCalled(name: string, namesTask: NamesTask): boolean;
 }
 
-/** By which of its names somebody may call a task; how a TaskInfo is read belongs to the wire. */
+/** Matches tasks by name. Injected, because the name is in the TaskInfo, which only the API layer decodes. */
 export type NamesTask = (name: string) => (task: Task) => boolean;
 
 type Columns<Item> = Readonly<Record<string, (item: Item, state: ClusterState) => Value>>;
@@ -77,7 +77,7 @@ const TASK_STATES = [
 ];
 const SHORT_STATES = new Map(TASK_STATES.map((state) => [`TASK_${state.toUpperCase()}`, state]));
 
-/** `TASK_RUNNING` as `tepui ps` says it; any other text as it is. */
+/** Turns `TASK_RUNNING` into `running`, as in `tepui ps`. Returns any other string unchanged. */
 export function shortState(state: string): string {
   return SHORT_STATES.get(state) ?? state;
 }
@@ -219,17 +219,17 @@ const roles = table<{ readonly name: string; readonly weight: number }>({
 
 export const TABLES: Readonly<Record<string, Table>> = { agents, frameworks, tasks, offers, roles };
 
-/** By what one of it is called. */
+/** Finds a table by its singular name. */
 export function tableOf(one: string): Table | undefined {
   return Object.values(TABLES).find((table) => table.one === one);
 }
 
-/** What there is one of. */
+/** Cluster-wide values that expressions can use by name. */
 export const FACTS: Readonly<Record<string, (state: ClusterState) => Value>> = {
   leader: ({ leader }) => leader?.memberId ?? null,
   term: ({ leader }) => leader?.term ?? 0,
   events: ({ eventCount }) => eventCount,
   format: ({ format }) => format,
-  /** SHA-256 of all of it: the same wherever the same log is replayed. */
+  /** The SHA-256 of the whole state. Every replay of the same log gives the same digest. */
   digest: (state) => digest(state),
 };

@@ -1,5 +1,6 @@
-// A simulated cluster that lives through a recording: frameworks and agents come and go as they did, frameworks want what
-// they started, offers are made by the same decide, evolve and allocate as in production, in the time of the log.
+// Simulates a cluster from a recording. Frameworks and agents join and leave as recorded, and frameworks request the
+// tasks that they launched. Offers come from the production `decide`, `evolve` and allocator, running on the log's
+// clock.
 import { contains, nextFilterExpiry, type Resources, without } from "../../allocator/index.ts";
 import {
   asId,
@@ -36,10 +37,10 @@ interface TaskEnd {
 }
 
 /**
- * @param state as of the recording's beginning; it is changed
+ * Yields the number of milliseconds simulated so far.
+ * @param state the state at the start of the recording; it is mutated
  * @param policy events that change the policy, applied first
- * @param policyOf what becomes of a recorded event under that policy; null if nothing
- * Yields how many milliseconds of the recording are done.
+ * @param policyOf adapts a recorded event to that policy; null drops the event
  */
 export function* simulate(
   state: ClusterState,
@@ -65,13 +66,13 @@ class Arm {
   readonly #arrivals: TimedQueue<RecordedTask> = new TimedQueue();
   readonly #ends: TimedQueue<TaskEnd> = new TimedQueue();
   readonly #answers: TimedQueue<OfferId> = new TimedQueue();
-  /** By framework and role, in the order of the recording. */
+  /** Pending tasks by framework and role, in recorded order. */
   readonly #waiting: Map<string, RecordedTask[]> = new Map();
   #now: Millis;
   #lifeAt = 0;
   #started = 0;
   #cycleAt: number;
-  /** Cycles since something last happened but offers that were refused. */
+  /** The number of allocation cycles since anything other than a declined offer happened. */
   #fruitless = 0;
   #pausedUntil = 0;
 
@@ -87,7 +88,7 @@ class Arm {
     for (const { frameworkId, taskId, at } of recording.ends) this.#ends.add(at, { frameworkId, taskId });
   }
 
-  /** Outstanding offers end in both arms: they were made by the policy of before. */
+  /** Rescinds outstanding offers, in the baseline too, because they were made under the earlier policy. */
   begin(policy: readonly Event[]): void {
     for (const event of policy) evolve(this.#state, event, this.#now);
     this.#life.rescind(() => true, this.#now);
@@ -105,7 +106,7 @@ class Arm {
     );
   }
 
-  /** When the oldest offer is too old. */
+  /** When the oldest offer times out. */
   get #nextTimeout(): number {
     const { offerTimeoutMs } = this.#state.policy;
     if (offerTimeoutMs === null) return Number.POSITIVE_INFINITY;
@@ -113,7 +114,7 @@ class Arm {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** All that happens at the next moment; then, if anything came free or may be wanted again, a cycle. */
+  /** Processes everything that is due at the next timestamp, then runs an allocation cycle if one is due. */
   step(): void {
     const now = asMillis(Math.max(this.#now, this.next));
     this.#tally.advance(this.#state, now);
@@ -203,7 +204,7 @@ class Arm {
     this.#cycleAt = Math.min(this.#cycleAt, this.#patienceEnds());
   }
 
-  /** When somebody will have waited, or held an offer, for so long that optimistic offers come of it. */
+  /** The next time that a framework has waited, or held an offer, long enough to trigger optimistic offers. */
   #patienceEnds(): number {
     const { allocator, offers, policy } = this.#state;
     const { optimisticAfterMs: afterMs } = policy;
@@ -254,21 +255,21 @@ class Arm {
     for (const task of taken) this.#start(task, offer);
   }
 
-  /** Optimistic offers of what is used now end, as by any ACCEPT. */
+  /** Rescinds optimistic offers of the resources that are now used, as a real ACCEPT does. */
   #endOverlapping({ id, agentId, resources }: Offer, left: Resources): void {
     const agent = agentOf(this.#state, agentId);
     for (const event of rescindedForUse(this.#state, agent, [id], resources, left))
       evolve(this.#state, event, this.#now);
   }
 
-  /** No filter is shorter than the interval of cycles. */
+  /** A filter lasts at least one allocation interval. */
   #refuseUntil(refuseMs: number): Millis | null {
     if (refuseMs === 0) return null;
     const ms = Math.max(refuseMs, this.#state.policy.allocationIntervalMs);
     return asMillis(Math.min(this.#now + ms, Number.MAX_SAFE_INTEGER));
   }
 
-  /** First fit, in the order of the recording. */
+  /** First fit, in recorded order. */
   #take(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly left: Resources } {
     const waiting = this.#waiting.get(keyOf(offer.frameworkId, offer.role)) ?? [];
     const taken = new Set<RecordedTask>();
@@ -307,7 +308,7 @@ class Arm {
   }
 }
 
-/** A log may rest for weeks: each further cycle comes twice as late, until something happens. */
+/** A log can be idle for weeks, so the interval between cycles doubles until something happens. */
 function idleIntervalMs(fruitless: number): number {
   const idle = fruitless - FRUITLESS_CYCLES_MAX;
   return idle <= 0 ? 0 : IDLE_INTERVAL_MS * 2 ** Math.min(idle - 1, IDLE_DOUBLINGS_MAX);

@@ -1,5 +1,5 @@
-// What a run led to, by role and by framework in a role: offers, starts, waiting times, shares over time. The same for
-// the recording and for what is simulated.
+// Collects the statistics of a run, recorded or simulated, by role and by framework within a role: offers, task starts,
+// wait times and shares over time.
 import { allocatedOf, totals, withAncestors } from "../../allocator/index.ts";
 import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
@@ -7,27 +7,27 @@ import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "./limits.ts";
 
 export interface Row {
   readonly role: RoleName;
-  /** Null for the role as a whole, with the roles below it as far as its share is concerned. */
+  /** Null for the role's total. The share of a total includes the child roles. */
   readonly frameworkId: FrameworkId | null;
   readonly name: string | null;
   readonly offers: number;
   readonly started: number;
-  /** Tasks that waited still at the end: what they had waited by then counts in the means. */
+  /** Tasks that were still pending at the end. Their wait so far is included in the wait times. */
   readonly waiting: number;
-  /** Null if no task was wanted. */
+  /** Null if no task was requested. */
   readonly meanWaitMs: number | null;
   readonly p99WaitMs: number | null;
-  /** Dominant share, from 0 to 1, of what tasks use; without weight, and without what is only offered. */
+  /** The unweighted dominant share of the resources that tasks use, from 0 to 1. Excludes outstanding offers. */
   readonly meanShare: number;
-  /** The same of what is offered and not used yet: by far the most for those who hold offers. */
+  /** The dominant share of outstanding offers. It is large for frameworks that hold on to offers. */
   readonly meanOffered: number;
-  /** At SAMPLES_COUNT equally spaced moments, the first and the last included. */
+  /** The share at SAMPLES_COUNT evenly spaced times, including the start and the end. */
   readonly shares: readonly number[];
-  /** How many tasks wait at these moments. */
+  /** The number of pending tasks at the same times. */
   readonly waitingTasks: readonly number[];
 }
 
-/** Who was offered some of an agent. */
+/** Records that a framework received an offer from an agent. */
 export interface OfferNote {
   readonly at: number;
   readonly agentId: AgentId;
@@ -41,7 +41,7 @@ export interface Figures {
 
 export interface Run {
   readonly figures: Figures;
-  /** In their order, the first OFFERS_COMPARED_MAX. */
+  /** The first OFFERS_COMPARED_MAX offers, in order. */
   readonly offers: readonly OfferNote[];
 }
 
@@ -55,7 +55,7 @@ interface Counts {
   readonly waits: number[];
   readonly shares: number[];
   readonly offered: number[];
-  /** How many more tasks wait from a sample on than at the one before. */
+  /** The change in the number of pending tasks at each sample. */
   readonly waitingChanges: number[];
 }
 
@@ -88,7 +88,7 @@ export class Tally {
     }
   }
 
-  /** At the end. */
+  /** Counts a task that is still pending at the end of the run. */
   stillWaiting(whose: Whose, wantedAt: number): void {
     for (const counts of this.#both(whose)) {
       counts.waiting += 1;
@@ -96,7 +96,7 @@ export class Tally {
     }
   }
 
-  /** To be called before the state changes at that time. */
+  /** Takes all samples before `time`. Call it before the state changes at that time. */
   advance(state: ClusterState, time: number): void {
     while (this.#samples < SAMPLES_COUNT && this.#timeOf(this.#samples) < time) this.#sample(state);
   }
@@ -111,7 +111,7 @@ export class Tally {
     return this.#from + (sample * (this.#until - this.#from)) / (SAMPLES_COUNT - 1);
   }
 
-  /** The first sample at that time or later. */
+  /** The index of the first sample at or after `time`. */
   #sampleAt(time: number): number {
     const span = Math.max(1, this.#until - this.#from);
     return Math.max(0, Math.ceil(((time - this.#from) * (SAMPLES_COUNT - 1)) / span));
@@ -169,7 +169,10 @@ export class Tally {
 
 const NOTHING: ReadonlyMap<string, number> = new Map();
 
-/** Scalars of the outstanding offers but optimistic ones, which hold nothing: thousandths by name, by framework in its role and by role with those below it. */
+/**
+ * Sums the scalars of outstanding offers in thousandths, by framework within a role and by role including its children.
+ * Optimistic offers hold no resources and are skipped.
+ */
 function offeredAmounts({ offers }: ClusterState): ReadonlyMap<string, ReadonlyMap<string, number>> {
   const found = new Map<string, Map<string, number>>();
   for (const { role, frameworkId, resources, optimistic } of offers.values()) {
@@ -188,7 +191,7 @@ function offeredAmounts({ offers }: ClusterState): ReadonlyMap<string, ReadonlyM
   return found;
 }
 
-/** Of the cluster's, by the names that count in fair shares. */
+/** The largest fraction of a cluster total, among the resources that count for fair sharing. */
 function largestPart({ allocator, policy }: ClusterState, amounts: ReadonlyMap<string, number>): number {
   let largest = 0;
   for (const [name, total] of totals(allocator)) {
@@ -231,7 +234,7 @@ function rowOf({ waits, shares, offered, waitingChanges, ...counts }: Counts): R
   };
 }
 
-/** Of a list that is not empty. */
+/** The list must not be empty. */
 export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }

@@ -1,4 +1,4 @@
-// How a framework answers offers, as far as a log shows it: after how long, and with which filters.
+// Infers from the log how each framework responds to offers: its response time and its decline filters.
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
@@ -6,18 +6,18 @@ import { HOLDS_OFFERS_AFTER_MS, REFUSE_MS_DEFAULT } from "./limits.ts";
 
 interface Refused {
   readonly at: Millis;
-  /** 0 = no filter. */
+  /** 0 means no filter. */
   readonly refuseMs: number;
 }
 
 export interface Habits {
-  /** The median from offer to answer; null for one that answers no offer. */
+  /** The median time from offer to response; null for a framework that never responds. */
   readonly answerMs: number | null;
   readonly declines: readonly Refused[];
   readonly accepts: readonly Refused[];
 }
 
-/** Of a framework of which the log shows no offer. */
+/** The default for a framework that received no offers in the log. */
 export const UNKNOWN_HABITS: Habits = { answerMs: 0, declines: [], accepts: [] };
 
 export class HabitsReader {
@@ -26,7 +26,7 @@ export class HabitsReader {
     { delays: number[]; declines: Refused[]; accepts: Refused[]; held: number }
   > = new Map();
 
-  /** @param state before the event */
+  /** @param state the state before the event */
   read(state: ClusterState, event: Event, time: Millis): void {
     if (event.kind === "OffersAccepted" || event.kind === "OffersDeclined") {
       const of = this.#of(event.frameworkId);
@@ -63,7 +63,7 @@ export class HabitsReader {
   }
 }
 
-/** The offers that the event ends though they were not answered. */
+/** Returns the offers that this event removes without a response from the framework. */
 function endedWithout(state: ClusterState, event: Event): readonly Offer[] {
   switch (event.kind) {
     case "OffersRescinded":
@@ -80,7 +80,7 @@ function endedWithout(state: ClusterState, event: Event): readonly Offer[] {
   }
 }
 
-/** With which filter it would refuse now: as the last time, or the first if there was none yet. */
+/** Returns the duration of the most recent filter at `now`, or of the first filter if there is none yet. */
 export function refuseMsAt(refusals: readonly Refused[], now: Millis): number {
   let low = 0;
   let high = refusals.length;

@@ -1,6 +1,6 @@
-// How frameworks and agents come and go in a simulated cluster, by the events that were recorded. There the tasks and
-// offers are others, so what has to end before an event does so here first. A framework that suppressed offers, or left,
-// when it had started all that it wanted does so later if it is still waiting.
+// Applies recorded framework and agent lifecycle events to a simulated cluster. The simulation has different tasks and
+// offers, so those that conflict with an event are terminated first. A recorded SUPPRESS or teardown is deferred while
+// the framework still has pending tasks.
 import { availableOn, contains } from "../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
 import type { Event, EventOf } from "../../state/events.ts";
@@ -44,7 +44,10 @@ export class Life {
     evolve(this.#state, this.#fitting(event), now);
   }
 
-  /** What was put off until nothing waits any more. @returns whether a framework left */
+  /**
+   * Applies the deferred suppressions and removals that no longer have to wait. @returns whether a framework was
+   * removed
+   */
   carryOutDeferred(now: Millis): boolean {
     let left = false;
     for (const [frameworkId, roles] of this.#suppressions) {
@@ -83,7 +86,7 @@ export class Life {
     evolve(this.#state, { kind: "OffersRescinded", cause, offers }, now);
   }
 
-  /** Whether the framework or the agent that it names is there. */
+  /** Whether the framework or agent that the event refers to is in a state that allows the event. */
   #isPossible(event: Event): boolean {
     const { agents, frameworks } = this.#state;
     if (event.kind === "AgentRegistered") return !agents.has(event.agentId);
@@ -126,17 +129,20 @@ export class Life {
     }
   }
 
-  /** Where a simulated task holds what was reserved in the recording, it stays as it is. */
+  /** A recorded conversion is skipped if a simulated task uses the resources. */
   #isFree({ agentId, consumed }: EventOf<"AgentResourcesConverted">): boolean {
     return contains(availableOn(this.#state.allocator, agentId), consumed);
   }
 
-  /** An end that was waiting for its acknowledgement when the recording begins stays so here: then it drains on. */
+  /**
+   * A terminal task that was unacknowledged at the start of the recording is never acknowledged here, so its agent
+   * keeps draining.
+   */
   #isEmpty({ agentId }: EventOf<"AgentDrained">): boolean {
     return this.#state.draining.has(agentId) && this.#state.agents.get(agentId)?.tasks.size === 0;
   }
 
-  /** Executors that the simulated cluster does not have cannot be lost. */
+  /** Drops lost executors that do not exist in the simulated cluster. */
   #fitting(event: Event): Event {
     if (event.kind !== "AgentReregistered" && event.kind !== "AgentCorrected") return event;
     const lostExecutors = event.lostExecutors.filter(({ frameworkId, executorId }) =>

@@ -1,37 +1,39 @@
-// Every bound of `tepui whatif`, in one place.
+// The limits and constants of `tepui whatif`.
 
-/** Events of the log that are re-run: they are held in memory, and run three times. */
+/** The events are held in memory and processed three times. */
 export const EVENTS_MAX = 5_000_000;
 
-/** Equally spaced moments at which shares are read: averages and plots are made of these. */
+/** The number of evenly spaced times at which shares are sampled for means and plots. */
 export const SAMPLES_COUNT = 400;
 
-/** Waiting tasks, the oldest first, that are tried on one offer. */
+/** The number of pending tasks, oldest first, that are matched against one offer. */
 export const TASKS_TRIED_PER_OFFER_MAX = 1_000;
 
-/** Refusals of a framework's role that are looked back on to find since when a task was wanted. */
+/** The number of declined offers per framework and role that are used to estimate when a task was requested. */
 export const REFUSALS_REMEMBERED_MAX = 64;
 
-/** A framework that answered no offer and held one at least so long is taken to hold every offer. */
+/** A framework that never responded, and held an offer at least this long, is assumed to hold every offer. */
 export const HOLDS_OFFERS_AFTER_MS = 10_000;
 
-/** Filter of a framework that refused nothing in the recording: Mesos' default. */
+/** The filter of a framework that never declined in the recording. This is the Mesos default. */
 export const REFUSE_MS_DEFAULT = 5_000;
 
-/** Events, or moments of the simulation, between two reports of progress. */
+/** The number of entries or simulation steps between two progress reports. */
 export const STEPS_PER_REPORT = 2_000;
 
-/** After so many cycles in a row in which every offer was refused and nothing else happened, cycles come seldom. */
+/**
+ * Allocation backs off after this many consecutive cycles in which all offers were declined and nothing else happened.
+ */
 export const FRUITLESS_CYCLES_MAX = 20;
 
-/** Before the first of these: a framework that refuses without a filter would be offered the same for ever. */
+/** The initial backoff. Without it, a framework that declines without a filter would receive the same offer forever. */
 export const IDLE_INTERVAL_MS = 60_000;
 
-/** So often it doubles, to some two years. */
+/** Caps the backoff at about two years. */
 export const IDLE_DOUBLINGS_MAX = 20;
 
-/** Offers of a run, the first ones, that are compared with those of another. */
+/** Only the first offers of a run are compared with those of another run. */
 export const OFFERS_COMPARED_MAX = 500_000;
 
-/** Offers that differ, the first ones, that a report lists. */
+/** A report lists only the first differences. */
 export const DIFFERENCES_LISTED_MAX = 100;

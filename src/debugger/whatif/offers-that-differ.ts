@@ -1,5 +1,5 @@
-// Which agents were offered to whom at another time, or to somebody else, in one run than in another. Two runs are alike to
-// the millisecond until something differs; after that, most later offers differ as well, so the first ones say most.
+// Compares the offers of two runs. The runs are identical until the first difference and mostly diverge after it, so
+// the first differences are the most informative.
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
 import type { OfferNote } from "./figures.ts";
 import { DIFFERENCES_LISTED_MAX } from "./limits.ts";
@@ -9,7 +9,7 @@ export interface OfferHolder {
   readonly role: RoleName;
 }
 
-/** At a moment, who was offered some of an agent in each run. */
+/** The frameworks that received an offer from one agent at one time, in each run. */
 export interface OfferDifference {
   readonly at: number;
   readonly agentId: AgentId;
@@ -18,10 +18,12 @@ export interface OfferDifference {
 }
 
 export interface OfferDifferences {
-  /** Moments at which an agent was offered in either run, and at how many of them not to the same. */
+  /**
+   * The number of (time, agent) pairs with an offer in either run. `differing` counts those whose recipients differ.
+   */
   readonly moments: number;
   readonly differing: number;
-  /** The first ones, at most DIFFERENCES_LISTED_MAX. */
+  /** The first DIFFERENCES_LISTED_MAX differences. */
   readonly first: readonly OfferDifference[];
 }
 

@@ -1,8 +1,8 @@
-// What a log says of frameworks and agents, apart from who was offered what: which tasks each framework started, since
-// when it can have wanted them and how long they lasted, how it answered offers, and when frameworks and agents came and
-// went. The log does not say when a task was first wanted. It is taken to be wanted since the latest of: the beginning,
-// the framework's coming into the role, the end of its suppression there, and its last refusal of an offer that would
-// have held the task; before that it did not want it, or could not say so.
+// Extracts a workload from a log, independent of the offers that were made: each framework's tasks with their request
+// times and durations, its responses to offers, and the lifecycle events of frameworks and agents.
+// The log does not record when a task was requested. The estimate is the latest of: the start of the recording, the
+// framework joining the role, its last REVIVE after a suppression, and its last decline of an offer that the task would
+// have fit.
 import { add, contains, type Resources } from "../../allocator/index.ts";
 import { asMillis, type FrameworkId, type Millis, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import type { Entry } from "../../state/codec.ts";
@@ -19,14 +19,17 @@ export interface RecordedTask {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly role: RoleName;
-  /** Scalars, with those of the executor that it started; a framework would find other ports on another agent. */
+  /**
+   * The scalar resources of the task and of an executor that it started. Ports are ignored: another agent would offer
+   * other ports.
+   */
   readonly demand: Resources;
   readonly wantedAt: Millis;
-  /** Null if it ran to the end of the recording. */
+  /** Null if the task was still running at the end of the recording. */
   durationMs: number | null;
 }
 
-/** A task that ran when the recording began. */
+/** The exit of a task that was already running at the start of the recording. */
 interface EndOfTask {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
@@ -36,13 +39,13 @@ interface EndOfTask {
 export interface Recording {
   readonly from: Millis;
   readonly until: Millis;
-  /** How frameworks, agents, weights, quotas and settings came, changed and went: without offers and tasks. */
+  /** Changes to frameworks, agents, weights, quotas and settings. Excludes offer and task events. */
   readonly life: readonly { readonly at: Millis; readonly event: Event }[];
-  /** In the order of their starts. */
+  /** In launch order. */
   readonly tasks: readonly RecordedTask[];
   readonly ends: readonly EndOfTask[];
   readonly habits: ReadonlyMap<FrameworkId, Habits>;
-  /** What really happened. */
+  /** The statistics of the actual history. */
   readonly run: Run;
 }
 
@@ -84,15 +87,15 @@ interface OpenTask {
   readonly taskId: TaskId;
   readonly agentId: string;
   readonly startedAt: Millis;
-  /** Null if it ran before the beginning. */
+  /** Null if the task was launched before the recording. */
   readonly task: RecordedTask | null;
   endedAt: Millis | null;
 }
 
-/** @param state as of before the first entry; it is brought to the end. Yields how many entries are done. */
+/** Yields the number of entries processed. @param state the state before the first entry; it is advanced to the end */
 export function* record(state: ClusterState, entries: readonly Entry[]): Generator<number, Recording> {
   const until = asMillis(Math.max(state.time, entries.at(-1)?.time ?? state.time));
-  // Before the cluster was founded no time passed.
+  // The empty state before bootstrap has no time.
   const from = state.time > 0 ? state.time : (entries[0]?.time ?? state.time);
   const reader = new Reader(state, from, until);
   for (const [done, entry] of entries.entries()) {
@@ -237,7 +240,7 @@ class Reader {
     this.#open.delete(keyOf(open.frameworkId, open.taskId));
   }
 
-  /** It was not over, only out of sight. */
+  /** Reopens a task that was only unreachable. */
   #recovered({ frameworkId, taskId, status }: EventOf<"TaskRecovered">): void {
     if (isTerminal(status.state)) return;
     const at = this.#ended.findLastIndex(

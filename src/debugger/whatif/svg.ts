@@ -1,5 +1,5 @@
-// Shares and waiting tasks over time as a picture: what happened, the recorded policy simulated, and the other policy, one
-// below the other, in SVG 1.1. How alike the first two are shows how far to trust the third.
+// Plots shares and pending tasks over time as SVG 1.1, in three panels: the actual history, the simulated recorded
+// policy and the simulated other policy. The similarity of the first two shows how reliable the third is.
 
 import { maxOf } from "../../kernel/lists.ts";
 import type { Figures, Row } from "./figures.ts";
@@ -15,25 +15,27 @@ const PLOT_WIDTH = 440;
 const LEGEND_LEFT = 1_040;
 const ROLES_SHOWN_MAX = 12;
 const NAME_CHARACTERS_SHOWN_MAX = 24;
-/** Above the lowest. */
+/** Grid lines, not counting the x-axis. */
 const LINES = 4;
 const TICKS_MAX = 8;
-/** Okabe and Ito's palette, which colour-blind people can tell apart; dashes for the second round. */
+/** The Okabe-Ito palette, which is safe for color blindness. Dashed lines are used when the colors repeat. */
 const COLORS = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"];
 
 interface Plot {
   readonly left: number;
   readonly title: string;
-  /** At the top. */
+  /** The value at the top of the y-axis. */
   readonly largest: number;
   readonly label: (value: number) => string;
   readonly values: (row: Row) => readonly number[];
 }
 
-/** Roles with the largest shares, or the most waiting tasks, in any run; all panels have the same colours and scales. */
+/**
+ * Plots the roles that have the largest shares or pending tasks in any run. All panels use the same colors and scales.
+ */
 export function sharesSvg(report: WhatifReport): string {
   const runs: readonly (readonly [Figures, string])[] = [
-    [report.recorded, "what happened"],
+    [report.recorded, "actual history"],
     [report.baseline, "recorded policy, simulated"],
     [report.other, "other policy, simulated"],
   ];
@@ -128,7 +130,7 @@ function plot(of: Plot, figures: Figures, roles: readonly string[], seconds: num
   return lines;
 }
 
-/** Round numbers of seconds, TICKS_MAX steps at most. */
+/** Returns round tick values in seconds, with at most TICKS_MAX intervals. */
 function ticks(seconds: number): readonly number[] {
   if (!(seconds > 0)) return [0];
   const rough = seconds / TICKS_MAX;
@@ -170,7 +172,7 @@ function coordinate(value: number): string {
   return String(Math.round(value * 10) / 10);
 }
 
-/** Also of the control characters that XML 1.0 has no place for. */
+/** Also replaces control characters, which XML 1.0 does not allow. */
 function escapeXml(text: string): string {
   return text
     .replaceAll("&", "&amp;")

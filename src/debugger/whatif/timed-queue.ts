@@ -1,4 +1,4 @@
-// What is to happen when: the earliest first, and of equals the one that was added first.
+// A priority queue ordered by time. Items with the same time are returned in insertion order.
 import { heapPop, heapPush } from "../../kernel/heap.ts";
 import type { Millis } from "../../kernel/ids.ts";
 
@@ -12,7 +12,7 @@ export class TimedQueue<Value> {
   readonly #items: Item<Value>[] = [];
   #added = 0;
 
-  /** Infinity if there is nothing. */
+  /** The time of the earliest item; Infinity if the queue is empty. */
   get next(): number {
     return this.#items[0]?.at ?? Number.POSITIVE_INFINITY;
   }
@@ -21,7 +21,7 @@ export class TimedQueue<Value> {
     heapPush(this.#items, { at, order: this.#added++, value }, comesBefore);
   }
 
-  /** Takes the earliest if its time has come. */
+  /** Removes and returns the earliest item if it is due. */
   takeDue(now: number): Value | undefined {
     return this.next > now ? undefined : heapPop(this.#items, comesBefore)?.value;
   }

@@ -1,6 +1,6 @@
-// A recorded log under another policy: what would have differed. Both arms, the recorded policy and the other one, are run
-// by the same simulation of the same recorded demand, so that they can be compared; how far the first is from what really
-// happened says how far to trust it.
+// What-if analysis: how a recorded log would have differed under another allocation policy. The recorded policy (the
+// baseline) and the other policy are both simulated with the same workload, so that they are comparable. The gap
+// between the baseline and the actual history shows how accurate the simulation is.
 import { asMillis, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Entry } from "../../state/codec.ts";
@@ -16,9 +16,9 @@ import { type OfferDifferences, offersThatDiffer } from "./offers-that-differ.ts
 import { record } from "./recording.ts";
 
 export interface OtherPolicy {
-  /** Weights and quotas of the recording are left out: all weights are 1 and nothing is guaranteed or limited. */
+  /** Ignores the recorded weights and quotas: all weights are 1, and there are no guarantees or limits. */
   readonly plain: boolean;
-  /** Those that hold instead of the recorded ones, throughout. */
+  /** Settings that override the recorded ones for the whole run. */
   readonly settings: Partial<Policy>;
   readonly weights: readonly RoleWeight[];
   readonly quotas: readonly RoleQuota[];
@@ -32,11 +32,11 @@ export interface WhatifReport {
   readonly recorded: Figures;
   readonly baseline: Figures;
   readonly other: Figures;
-  /** The offers of the other policy and of the recorded one, both simulated. */
+  /** Compares the offers of the two simulated runs. */
   readonly offers: OfferDifferences;
 }
 
-/** What was asked for, in plain data. */
+/** The requested policy, in serializable form. */
 export interface ReportedPolicy extends Pick<OtherPolicy, "plain" | "weights" | "quotas"> {
   readonly settings: RecordedPolicy;
 }
@@ -48,8 +48,8 @@ export interface Progress {
 }
 
 /**
- * @param snapshot the state as of before the first entry, packed
- * @returns why not, in words for people
+ * @param snapshot the encoded state before the first entry
+ * @returns the report, or an error message
  */
 export function* whatif(
   snapshot: Uint8Array,
@@ -81,7 +81,7 @@ export function* whatif(
   });
 }
 
-/** Simulated is what lasts, on the cluster's own clock. */
+/** Converts offer times from the cluster clock, on which the simulation runs, to wall-clock time. */
 function shownNotes(clocks: Pick<ClusterState, "time" | "wall">, { offers }: Run): readonly OfferNote[] {
   return offers.map((note) => ({ ...note, at: shownAt(clocks, asMillis(note.at)) }));
 }
@@ -110,16 +110,16 @@ function fresh(snapshot: Uint8Array): ClusterState {
 
 function problemOf(snapshot: Uint8Array, entries: readonly Entry[], policy: OtherPolicy): string | null {
   const state = stateOf(snapshot);
-  if (!state.ok) return `the state cannot be read: ${state.error.message}`;
+  if (!state.ok) return `cannot decode the state: ${state.error.message}`;
   const events = entries.reduce((sum, entry) => sum + entry.events.length, 0);
   if (events > EVENTS_MAX)
-    return `${events} events are more than ${EVENTS_MAX}, which is the limit; begin later with --from, or end earlier with --to`;
+    return `${events} events exceed the limit of ${EVENTS_MAX}; narrow the range with --from or --to`;
   const known = rolesOf(state.value, entries);
   const named = [...policy.weights, ...policy.quotas].map(({ role }) => role);
   const unknown = named.find((role) => !isKnown(role, known));
   if (unknown === undefined) return null;
   const names = known.size === 0 ? "none" : [...known].sort().slice(0, 20).join(", ");
-  return `nobody is in the role "${unknown}" in this part of the log; roles there are: ${names}`;
+  return `no framework has the role "${unknown}" in this part of the log; known roles: ${names}`;
 }
 
 function rolesOf(state: ClusterState, entries: readonly Entry[]): ReadonlySet<string> {
@@ -132,7 +132,7 @@ function rolesOf(state: ClusterState, entries: readonly Entry[]): ReadonlySet<st
   return roles;
 }
 
-/** A role, or one above it. */
+/** Whether the role is known, or is an ancestor of a known role. */
 function isKnown(role: RoleName, known: ReadonlySet<string>): boolean {
   return known.has(role) || [...known].some((each) => each.startsWith(`${role}/`));
 }
@@ -152,7 +152,7 @@ function policyEvents(
   return events;
 }
 
-/** What was changed in the recording holds for the roles and settings of which the other policy says nothing. */
+/** Removes from a recorded change the roles and settings that the other policy overrides. */
 function overridden(event: Event, { plain, settings, weights, quotas }: OtherPolicy): Event | null {
   if (event.kind === "WeightsUpdated") {
     const rest = event.weights.filter(({ role }) => !plain && !weights.some((each) => each.role === role));

@@ -11,7 +11,7 @@ export interface ActiveRun {
   readonly tasks: readonly Task[];
 }
 
-/** @param last the run that ended last; it matters only while none is active */
+/** @param last the most recently finished run; used only if no run is active */
 export function diagnoseJob(
   name: string,
   runs: readonly ActiveRun[],

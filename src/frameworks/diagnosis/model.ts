@@ -1,11 +1,12 @@
-// The result of diagnosing a service or a job: the causes that keep it from running as defined. Times are wall-clock milliseconds.
+// The result of diagnosing a service or a job: the causes that prevent it from running as defined. Times are wall-clock
+// milliseconds.
 
 export interface Diagnosis {
   readonly kind: "service" | "job";
   readonly name: string;
-  /** Null for jobs, and for services that run on every agent. */
+  /** The desired instance count. Null for jobs, and for services that run on every agent. */
   readonly wanted: number | null;
-  /** Running on connected agents. */
+  /** The number of instances or tasks that are running on connected agents. */
   readonly running: number;
   /** The most specific cause first; empty if nothing is wrong. */
   readonly causes: readonly Cause[];
@@ -13,14 +14,14 @@ export interface Diagnosis {
 
 export type Cause = FailureCause | InstanceCause | PlacementCause;
 
-/** Tasks end or cannot be launched, and are restarted. */
+/** Tasks exit or fail to launch, and are restarted. */
 export interface FailureCause {
   readonly kind: "crash-loop" | "image-pull" | "launch-failure";
   readonly message: string;
   /** Null unless the command exited by itself. */
   readonly exitCode: number | null;
   readonly restarts: number;
-  /** Null while a new attempt is under way. */
+  /** Null while an attempt is in progress. */
   readonly nextAttemptAt: number | null;
   /** The last task that failed. Its stderr is on its agent. */
   readonly task: { readonly id: string; readonly agentId: string; readonly host: string };
@@ -52,7 +53,7 @@ export type PlacementCause =
       readonly kind: "insufficient-resources";
       readonly resource: string;
       readonly needed: number;
-      /** The most on one eligible agent: its capacity if `isTooLarge`, otherwise its free amount. */
+      /** The largest amount on one eligible agent: its capacity if `isTooLarge`, otherwise its free amount. */
       readonly available: number;
       readonly isTooLarge: boolean;
     }
@@ -71,12 +72,12 @@ export interface AbsentAgent {
   readonly since: number | null;
 }
 
-/** Normal phases of a launch, which are no problem in themselves. */
+/** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
   return kind === "starting" || kind === "waiting-for-offer";
 }
 
-/** Drops duplicates, and transient causes if there is a real one. */
+/** Drops duplicates. Also drops transient causes, unless all causes are transient. */
 export function relevant(causes: readonly Cause[]): readonly Cause[] {
   const real = causes.filter((cause) => !isTransient(cause));
   const shown = real.length > 0 ? real : causes;

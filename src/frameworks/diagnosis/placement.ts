@@ -1,4 +1,4 @@
-// Finds out why a task has no agent, by narrowing the agents down with one requirement after another.
+// Explains why a task cannot be placed, by filtering the agents with one requirement after another.
 import type { Resource } from "../../contract/types.ts";
 import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
 import type { Instance, Place } from "../services/model.ts";
@@ -7,12 +7,12 @@ import { isIn } from "../services/placement/port-ranges.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
 import type { AbsentAgent, Cause, QuotaBound } from "./model.ts";
 
-/** The cluster as the diagnosis sees it. */
+/** The information about the cluster that a diagnosis needs. */
 export interface ClusterView {
   agents(): readonly AgentView[];
   /** Null if the agent is connected. */
   absence(place: Pick<Place, "agentId" | "host">): AbsentAgent | null;
-  /** Null if the quotas allow the role that amount on top of what it uses. */
+  /** Returns the quota that prevents the role from using this additional amount, or null. */
   quotaBound(role: string, resource: string, amount: number): QuotaBound | null;
   readonly isSchedulerConnected: boolean;
 }
@@ -22,7 +22,7 @@ export interface AgentView {
   readonly total: readonly Resource[];
   /** Includes resources in outstanding offers. */
   readonly free: readonly Resource[];
-  /** Why a connected agent is not offered, such as "draining"; null if it is. */
+  /** Why a connected agent's resources are not offered, such as "draining"; null if they are. */
   readonly exclusion: string | null;
   readonly isRemote: boolean;
 }
@@ -34,9 +34,9 @@ export interface Requirements {
   /** 0 stands for any port. */
   readonly ports: readonly number[];
   readonly constraints: readonly AppConstraint[];
-  /** The placed instances that constraints compare with. */
+  /** The placed instances that constraints are evaluated against. */
   readonly neighbours: readonly Instance[];
-  /** Agents with GPUs are left to tasks that need them. */
+  /** Whether agents with GPUs are reserved for tasks that need GPUs. */
   readonly avoidsGpus: boolean;
   /** An instance with persistent volumes can only run on the agent that has them. */
   readonly resident?: { readonly instanceId: string; readonly place: Place };
@@ -88,7 +88,7 @@ function meetingConstraints(all: readonly AgentView[], needs: Requirements): rea
   const checker = new Constraints();
   const neighbours = { instances: needs.neighbours, since: "" };
   for (const constraint of needs.constraints) {
-    // The scheduler's own evaluator; it reads no other field of the definition.
+    // Reuses the scheduler's evaluator, which reads no other field of the definition.
     const definition = { constraints: [constraint] } as unknown as AppDefinition;
     agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, neighbours));
     if (agents.length === 0) return { kind: "constraint", constraint: constraint.join(" ").trim() };
@@ -96,7 +96,7 @@ function meetingConstraints(all: readonly AgentView[], needs: Requirements): rea
   return agents;
 }
 
-/** The agents that have everything, or the first requirement that none of them meets. */
+/** Returns the agents that satisfy all resource requirements, or the first requirement that eliminates them all. */
 function fitting(
   all: readonly AgentView[],
   needs: Requirements,
@@ -130,7 +130,7 @@ function amountOf(resources: readonly Resource[], name: string): number {
   return rounded(resources.reduce((sum, r) => sum + (r.name === name ? (r.scalar?.value ?? 0) : 0), 0));
 }
 
-/** Masters count in thousandths. */
+/** Rounds to thousandths, the master's precision. */
 export function rounded(amount: number): number {
   return Math.round(amount * 1_000) / 1_000;
 }

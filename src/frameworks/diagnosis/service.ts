@@ -1,4 +1,5 @@
-// Diagnoses a service from what its scheduler persists. The caller supplies what only the cluster's state can tell.
+// Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
+// state.
 import type { RecordedFailure } from "../services/core/failures.ts";
 import { isServing } from "../services/core/serving.ts";
 import { configOf, countOf, hasHealthChecks, healthChecksOf, isOnEveryAgent } from "../services/core/spec.ts";
@@ -111,7 +112,7 @@ function readinessCheckText(spec: RunSpec): string {
   return checks.map(({ protocol = "HTTP", path = "/" }) => `${protocol} ${path}`).join(", ");
 }
 
-/** The requirements of instances that wait for an agent: one entry for all that are interchangeable. */
+/** Returns the requirements of the pending instances. Interchangeable instances share one entry. */
 function pendingOf(service: ServiceRecords, live: readonly Instance[]): readonly Requirements[] {
   const waiting = live.filter(({ condition }) => condition === "Scheduled");
   const residents = waiting.filter(isResident);
@@ -133,7 +134,7 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
   const active = live.filter(({ condition }) => condition !== "UnreachableInactive");
   if (action?.action.startsWith("Restart") !== true) return active.length < count;
   const current = active.filter(({ specVersion }) => isCurrent(service, specVersion));
-  // A rolling update launches more instances only when the new ones are ready and the old ones have ended.
+  // A rolling update launches more instances only after the new ones are ready and the old ones have exited.
   const isPaused = live.length < instances.length || current.some((each) => !isServing(spec, each));
   return !isPaused && current.length < count;
 }

@@ -1,4 +1,4 @@
-// The one rendering of a diagnosis. Reports carry their text, so that the CLI, the debugger and the web UI say the same.
+// Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { writeTime } from "../services/core/wall-time.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
@@ -93,7 +93,7 @@ function textOf(cause: Cause): string {
     case "no-agents":
       return "no agent is registered";
     case "scheduler-disconnected":
-      return "the scheduler is not connected to the masters; check that tepui services runs";
+      return "the scheduler is not connected to the masters; check that tepui services is running";
     case "waiting-for-offer":
       return "the resources have not been offered to the scheduler yet";
   }

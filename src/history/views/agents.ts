@@ -1,4 +1,4 @@
-// Agents as rows: where they are, what they have, and how much of it is taken or offered.
+// The agent list and details views: address, state, and total and used resources.
 import { format } from "../../allocator/index.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
@@ -32,7 +32,7 @@ export function agentRow(state: ClusterState, agent: Agent) {
   };
 }
 
-/** Null if there is none of that id. */
+/** Returns null for an unknown ID. */
 export function agentDetail(state: ClusterState, id: string) {
   const agent = [...state.agents.values()].find((each) => each.id === id);
   if (agent === undefined) return null;

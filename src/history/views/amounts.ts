@@ -1,4 +1,4 @@
-// Amounts as people count them: CPUs, megabytes, GPUs.
+// Converts resources to plain numbers: CPUs, megabytes and GPUs.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 
 export interface Amounts {

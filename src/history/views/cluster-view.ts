@@ -1,4 +1,4 @@
-// Presents the cluster's state to the diagnosis of services and jobs.
+// Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
 import { isWithin, metaOf } from "../../allocator/meta.ts";
 import { consumedOf } from "../../allocator/quota.ts";

@@ -1,4 +1,4 @@
-// Diagnoses services and jobs from their stores and the cluster's state, so it works for any point in the log.
+// Diagnoses services and jobs from their stores and the cluster's state, which works at any point in the log.
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import { diagnoseService } from "../../frameworks/diagnosis/service.ts";
 import { type DiagnosisReport, describe } from "../../frameworks/diagnosis/text.ts";
@@ -9,7 +9,9 @@ import type { ClusterState } from "../../state/model.ts";
 import { environmentOf } from "./cluster-view.ts";
 import { type Inflate, keptIn } from "./kept.ts";
 
-/** Reads the store once. @returns the diagnosis of a service by its id; undefined if there is no such service */
+/**
+ * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
+ */
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "marathon", prefix, inflate));
   const [specs, wanted] = [read<RunSpec>("spec/"), read<string>("wanted/")];
@@ -42,7 +44,10 @@ export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate):
   return describe(diagnoseJob(id, runs, last, environmentOf(state, "jobs")));
 }
 
-/** Of the service and the job with that name. Without a name: of all services that have a cause. */
+/**
+ * Diagnoses the service and the job with this name. With an empty name, returns all services whose diagnosis has a
+ * cause.
+ */
 export function diagnosesOf(state: ClusterState, name: string, inflate: Inflate): readonly DiagnosisReport[] {
   const diagnose = serviceDiagnoser(state, inflate);
   if (name === "") {

@@ -1,4 +1,4 @@
-// What has a word in its name or id, of every kind: what somebody types to get there.
+// The global search: finds objects of every kind by a substring of their name or ID.
 import type { ClusterState } from "../../state/model.ts";
 import { jobRows } from "./jobs.ts";
 import type { Inflate } from "./kept.ts";
@@ -9,11 +9,11 @@ export interface Found {
   readonly id: string;
   readonly name: string;
   readonly state: string | null;
-  /** Of a task, whose id may come again in another one. */
+  /** Set for tasks, because task IDs are unique only within a framework. */
   readonly frameworkId?: string;
 }
 
-/** Of each kind. */
+/** The number of results per kind. */
 const FOUND_MAX = 5;
 
 export function find(state: ClusterState, text: string, inflate: Inflate): readonly Found[] {
@@ -23,7 +23,7 @@ export function find(state: ClusterState, text: string, inflate: Inflate): reado
   return kinds.flatMap((all) => first(all(state, inflate), word));
 }
 
-/** Those that begin so come first. */
+/** Prefix matches come before other substring matches. */
 function first(all: Iterable<Found>, word: string): readonly Found[] {
   const begin: Found[] = [];
   const hold: Found[] = [];

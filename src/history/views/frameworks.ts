@@ -1,4 +1,4 @@
-// Frameworks as rows.
+// The framework list and details views.
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { sumOf } from "./amounts.ts";
 import { usedBy } from "./uses.ts";
@@ -20,7 +20,7 @@ export function frameworkRow(state: ClusterState, framework: Framework) {
     roles: framework.spec.roles.join(", "),
     principal: framework.spec.principal,
     tasks: framework.tasks.size,
-    /** Of those that are remembered. */
+    /** Counts only the completed tasks that the master still retains. */
     ended: framework.completedTasks.length,
     offers: framework.offers.size,
     cpus: used.cpus,
@@ -29,7 +29,7 @@ export function frameworkRow(state: ClusterState, framework: Framework) {
   };
 }
 
-/** Null if there is none of that id. */
+/** Returns null for an unknown ID. */
 export function frameworkDetail(state: ClusterState, id: string) {
   const all = [...state.frameworks.values(), ...state.completedFrameworks.values()];
   const framework = all.find((each) => each.id === id);

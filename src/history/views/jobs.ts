@@ -1,4 +1,4 @@
-// Jobs as rows, and one with its runs: from what they keep in their store.
+// The job list and details views, read from the jobs framework's store.
 import { grouped } from "../../kernel/grouped.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, keptIn } from "./kept.ts";
@@ -109,7 +109,7 @@ function timeOf({
 
 const RUNS_SHOWN_MAX = 50;
 
-/** Null if there is none of that id. */
+/** Returns null for an unknown ID. */
 export function jobDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
   const row = [...jobRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;

@@ -1,13 +1,17 @@
-// What the services and the jobs keep in their stores, read back: so they are known at any moment, whoever is active.
+// Reads the records that the services and jobs frameworks persist in their stores. This works at any point in time and
+// needs no running scheduler.
 import type { ClusterState } from "../../state/model.ts";
 import { findStore, type Store, type StoredEntry } from "../../state/stores.ts";
 
-/** Of a long value, in base64, as its writer packed it. */
+/** Decompresses a large value, which its writer deflated and encoded in base64. */
 export type Inflate = (packed: string) => string;
 
-/** As whom they run where callers have names: their stores come before what others call by the same name. */
+/**
+ * The principal of the built-in frameworks on a secured cluster. Its stores take precedence over other stores with the
+ * same name.
+ */
 const KEEPER = "services";
-/** By the first part of the key, what is in each of their values. Others may keep something else under such keys. */
+/** The required fields of a value, by key prefix. Other clients can store unrelated values under such keys. */
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   spec: ["definition"],
   instance: ["specId", "tasks"],
@@ -16,10 +20,10 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   run: ["jobId", "work", "cause"],
   task: ["attempt", "state"],
 };
-/** Entries are never changed but replaced. */
+/** Caches parsed values. Store entries are immutable. */
 const read = new WeakMap<StoredEntry, unknown>();
 
-/** The values whose keys begin so, by what follows in the key. */
+/** Yields the values whose keys have the prefix, each with the rest of its key. */
 export function* keptIn<Value>(
   state: ClusterState,
   store: string,
@@ -46,7 +50,7 @@ function hasAll(value: unknown, fields: readonly string[]): boolean {
   return fields.every((field) => typeof value === "object" && field in value);
 }
 
-/** Undefined for what cannot be read. */
+/** Returns undefined if the value cannot be parsed. */
 function readValue(entry: StoredEntry, inflate: Inflate): unknown {
   if (!read.has(entry)) read.set(entry, parsed(entry.value, inflate));
   return read.get(entry);

@@ -1,10 +1,10 @@
-// What operators have planned for machines, and the agents that they keep out of the offers, with what is still on them.
+// The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
 import { grouped } from "../../kernel/grouped.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
 
 const NANOS_PER_MS = 1_000_000n;
-/** The last moment that a date can be. Milliseconds. */
+/** The largest valid Date, in milliseconds. */
 const LAST_DATE_MS = 8.64e15;
 
 export function maintenanceView(state: ClusterState) {
@@ -22,14 +22,14 @@ function machineRow({ id, mode, unavailability: { start, duration } }: Machine, 
     name: machineText(id),
     state: mode === "down" ? "down" : "planned",
     from,
-    /** Null: without an end. */
+    /** Null for an indefinite window. */
     until: duration === null ? null : Math.min(LAST_DATE_MS, from + msOf(duration)),
     agents: agents.length,
     tasks: agents.reduce((sum, agent) => sum + tasksOn(agent), 0),
   };
 }
 
-/** Null for one that is in use. */
+/** Returns null for an active agent. */
 function keptOutRow(agent: Agent) {
   const { id, spec, deactivation } = agent;
   if (deactivation === undefined) return null;

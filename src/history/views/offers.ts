@@ -1,4 +1,4 @@
-// Offers that are out, as rows.
+// The list view of outstanding offers.
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { shownAt } from "../../state/shown-times.ts";
 import { amountsOf } from "./amounts.ts";
@@ -25,7 +25,7 @@ function offerRow(
     mem,
     gpus,
     madeAt: shownAt(state, madeAt),
-    /** Others hold some of it and may use it first. */
+    /** Whether the resources are also offered to other frameworks, which may accept them first. */
     isOptimistic: optimistic === true,
   };
 }

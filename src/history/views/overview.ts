@@ -1,10 +1,10 @@
-// The whole cluster at one glance.
+// The cluster overview: leader, agent and task counts, and resource totals.
 import type { ClusterState } from "../../state/model.ts";
 import { amountsOf, sumOf } from "./amounts.ts";
 import { usedByAll } from "./uses.ts";
 import { asksInVain } from "./waiting.ts";
 
-/** Of those that ask for offers and have none. */
+/** Limits the list of frameworks that are waiting for offers. */
 const WAITING_SHOWN_MAX = 20;
 
 export function overview(state: ClusterState) {

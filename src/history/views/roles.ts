@@ -1,4 +1,4 @@
-// Roles as rows: what each holds of the cluster, by its dominant share, and how far its quota goes.
+// The role list view: each role's dominant share, weight and quota usage.
 import { dominantShare, type Quota, withAncestors } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -34,10 +34,10 @@ function roleRow(state: ClusterState, name: RoleName, frameworks: number, offere
     name,
     weight,
     frameworks,
-    /** Of those that compete for offers, in it and below it. */
+    /** The number of frameworks that compete for offers in this role and its children. */
     competing: role?.liveClients ?? 0,
     share,
-    /** By this the turns go: the smallest comes first. */
+    /** Determines the allocation order: the lowest value receives offers first. */
     weightedShare: share / weight,
     resource,
     cpus: used("cpus"),
@@ -59,7 +59,7 @@ function quotaRows(quota: Quota | null, used: (name: string) => number) {
   }));
 }
 
-/** With those of the roles below. */
+/** Each role's sum includes its child roles. */
 function offeredByRole({ offers }: ClusterState): ReadonlyMap<RoleName, Sums> {
   const sums = new Map<RoleName, Sums>();
   for (const { role, resources, optimistic } of offers.values()) {

@@ -1,11 +1,11 @@
-// Lists in parts: those that hold a word, in the order of one field, a page at a time. Two hundred thousand tasks are never sent
-// whole, nor put in order: only those that come first are.
+// Filters, sorts and paginates lists. A list can have 200,000 tasks, so only the rows up to the requested page are
+// sorted.
 import { ROWS_ANSWERED_DEFAULT, ROWS_ANSWERED_MAX } from "../limits.ts";
 
 export interface ListQuery {
-  /** In any of its texts, whatever the case. */
+  /** A case-insensitive substring of any string field. */
   readonly search?: string;
-  /** Fields that must be so. */
+  /** The required value of each filtered field. */
   readonly only?: Readonly<Record<string, string>>;
   readonly sort?: string;
   readonly isDescending?: boolean;
@@ -14,7 +14,7 @@ export interface ListQuery {
 }
 
 export interface Listed<Row> {
-  /** Of all that were asked for, on this page or not. */
+  /** The number of matching rows on all pages. */
   readonly total: number;
   readonly rows: readonly Row[];
 }
@@ -22,11 +22,11 @@ export interface Listed<Row> {
 export type Cell = string | number | boolean | null;
 type AnyRow = Readonly<Record<string, Cell | object>>;
 
-/** How rows come of what they are about: whole ones are made only of those that are shown. */
+/** Reads fields directly from items, so that full rows are built only for the returned page. */
 export interface Making<Item, Row> {
-  /** One field of its row; undefined for none of that name. */
+  /** Returns one field of the item's row; undefined for an unknown field. */
   cell(item: Item, field: string): unknown;
-  /** All in which a word may be. */
+  /** Returns the fields that `search` applies to. */
   cells(item: Item): readonly unknown[];
   row(item: Item): Row;
 }
@@ -62,12 +62,12 @@ export function listedOf<Item, Row extends object>(
   return { total, rows: first.inOrder().slice(offset).map(row) };
 }
 
-/** The first ones of many in an order; equals stay as they came. */
+/** Selects the first N items of a stream in sort order. The sort is stable. */
 class First<Item> {
   readonly #count: number;
   readonly #compare: (a: Item, b: Item) => number;
   #found: Item[] = [];
-  /** Whoever does not come before this one is none of the first. */
+  /** The cutoff: an item that does not sort before it cannot be among the first N. */
   #last: Item | undefined;
 
   constructor(count: number, compareItems: (a: Item, b: Item) => number) {
@@ -92,7 +92,7 @@ function holds(cell: unknown, word: string): boolean {
   return typeof cell === "string" && cell.toLowerCase().includes(word);
 }
 
-/** Nothing comes last, whatever the order of the rest. */
+/** Null values sort last in both directions. */
 function compare(a: unknown, b: unknown, direction: 1 | -1): number {
   if (typeof a === "number" && typeof b === "number") return (a - b) * direction;
   const [isNoOne, isNoOther] = [a ?? null, b ?? null].map((cell) => cell === null);
@@ -102,12 +102,12 @@ function compare(a: unknown, b: unknown, direction: 1 | -1): number {
 
 const DIGITS = /^\d+/;
 
-/** As people count: host-2 comes before host-10. */
+/** Natural order: host-2 comes before host-10. */
 function compareNames(a: string, b: string): number {
   if (a === b) return 0;
   let same = 0;
   while (a[same] === b[same]) same++;
-  // A number that both are in the middle of counts whole.
+  // If the strings diverge inside a number, compares the whole number.
   while (same > 0 && isDigit(a[same - 1])) same--;
   const [one, other] = [a.slice(same), b.slice(same)];
   const [number, otherNumber] = [one, other].map((text) => Number(DIGITS.exec(text)?.[0] ?? Number.NaN));

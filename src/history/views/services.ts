@@ -1,4 +1,5 @@
-// Services as rows, and one with its instances, versions and the deployments that touch it: from what they keep in their store.
+// The service list and details views, with instances, versions and deployments, read from the services framework's
+// store.
 
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
 import type { DiagnosisReport } from "../../frameworks/diagnosis/text.ts";
@@ -10,7 +11,7 @@ import { type Inflate, keptIn } from "./kept.ts";
 
 const STORE = "marathon";
 
-/** Of an app or a pod, as far as it is shown. */
+/** The fields of an app or pod definition that the views use. */
 interface Definition {
   readonly id: string;
   readonly version: string;
@@ -60,9 +61,9 @@ interface Deployment {
 
 export type ServiceRow = ReturnType<typeof serviceRow>;
 
-/** Not placed yet: they wait for an offer. */
+/** The condition of an instance that is waiting for an offer. */
 const WAITING = "Scheduled";
-/** Causes that the instance counts do not reveal, or would present as a wait for resources. */
+/** Causes that the instance counts would hide, or would misreport as a wait for resources. */
 const FAILING: ReadonlySet<string | undefined> = new Set([
   "crash-loop",
   "image-pull",
@@ -120,8 +121,8 @@ function serviceRow(
 }
 
 /**
- * How many of the wanted ones need no place now. An instance that has never had one is not in the store: it is known by its being
- * missed.
+ * Returns how many of the desired instances need no placement now. An instance that has never been placed is not
+ * persisted, so it shows only as a shortfall.
  */
 function counted(
   { id, version, labels }: Definition,
@@ -136,11 +137,11 @@ function counted(
     actions.find(({ specId }) => specId === id),
   );
   const [now] = own;
-  // What it depends on comes first.
+  // The service's dependencies are deployed first.
   if (now === undefined && own.some((action) => action !== undefined)) return wanted;
   if (now?.action.startsWith("Restart") !== true) return live.length;
   const current = live.filter(({ specVersion }) => specVersion === version);
-  // An upgrade may start the next only when these have come up, or have ended.
+  // A rolling update launches more instances only after the new ones are healthy and the old ones have exited.
   const isHeld =
     live.length < instances.length ||
     current.some((each) => each.condition !== "Running" || isUnhealthy(each));
@@ -182,10 +183,10 @@ function runsOf({ cmd, args = [], container, containers }: Definition): string {
   return container?.docker?.image ?? images?.join(", ") ?? cmd ?? args.join(" ");
 }
 
-/** Of tens of thousands a page shows no more. */
+/** A service can have tens of thousands of instances. */
 const INSTANCES_SHOWN_MAX = 500;
 
-/** Those that do not run as they should come first. */
+/** If the list must be truncated, unhealthy and non-running instances come first. */
 function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeof instanceRow>[] {
   const isWell = ({ state, isHealthy }: ReturnType<typeof instanceRow>): boolean =>
     state === "running" && isHealthy !== false;
@@ -194,7 +195,7 @@ function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeo
   return rows.sort((a, b) => Number(isWell(a)) - Number(isWell(b))).slice(0, INSTANCES_SHOWN_MAX);
 }
 
-/** Null if there is none of that id. */
+/** Returns null for an unknown ID. */
 export function serviceDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
   const row = [...serviceRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;

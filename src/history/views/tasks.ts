@@ -1,16 +1,16 @@
-// Tasks as rows: those that go on, that are away with their agent, and the newest that have ended.
+// The task list and details views, covering active, unreachable and recently completed tasks.
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, listedOf } from "./rows.ts";
 
-/** What a row is about. */
+/** A task with the context that its row needs. */
 interface Placed {
   readonly state: ClusterState;
   readonly framework: Framework;
   readonly task: Task;
 }
 
-/** One by one: a list of very many looks at few of them. */
+/** One getter per field, because filtering and sorting a long list reads only a few fields. */
 const TEXTS = {
   id: ({ task }) => task.id,
   state: ({ task }) => task.state,
@@ -48,7 +48,7 @@ function taskRow(placed: Placed) {
   return Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(placed)]));
 }
 
-/** Null if there is no such task. */
+/** Returns null for an unknown task. */
 export function taskDetail(state: ClusterState, frameworkId: string, taskId: string) {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     if (framework.id !== frameworkId) continue;

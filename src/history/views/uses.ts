@@ -1,29 +1,28 @@
-// What is in use, from the sums that the allocator keeps anyway: the answer costs the same however many tasks there are.
+// Computes resource usage from the allocator's running sums, so the cost does not depend on the number of tasks.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import type { Agent, ClusterState, Framework, Offer } from "../../state/model.ts";
 import { usesOf } from "../../state/usage.ts";
 import { type Amounts, sumOf } from "./amounts.ts";
 
 type Used = Omit<Amounts, "disk">;
-/** Thousandths of what has that name. */
+/** Returns the allocated amount of a resource, in thousandths. */
 type Held = (name: string) => number;
 
 const MILLIS = 1_000;
 
-/** By tasks and executors on all agents that are in reach. */
+/** The usage of tasks and executors on all reachable agents. */
 export function usedByAll({ allocator, offers }: ClusterState): Used {
   const clients = [...allocator.clients.values()];
   return withoutOffers((name) => heldBy(clients, name), offers.values());
 }
 
-/** On one agent. Where that is out of reach: what its tasks will have again when it comes back. */
+/** For an unreachable agent, returns the resources that its tasks will use again if it reregisters. */
 export function usedOn(state: ClusterState, agent: Agent): Used {
   if (agent.connection.kind === "unreachable") return sumOf(usesOf(state, agent));
   const held = state.allocator.agents.get(agent.id)?.allocated ?? [];
   return withoutOffers((name) => scalarOf(held, name), offersOf(state, agent));
 }
 
-/** By one framework. */
 export function usedBy(state: ClusterState, framework: Framework): Used {
   const { clients, frameworks } = state.allocator;
   const own = [...(frameworks.get(framework.id)?.clients.values() ?? [])].flatMap(
@@ -43,7 +42,7 @@ function offersOf({ offers }: ClusterState, owner: Pick<Agent, "offers">): reado
   return [...owner.offers.keys()].flatMap((id) => offers.get(id) ?? []);
 }
 
-/** The allocator counts what is offered as held, but for optimistic offers. */
+/** The allocator counts offered resources as allocated, except for optimistic offers. */
 function withoutOffers(held: Held, offers: Iterable<Offer>): Used {
   const offered: readonly Resources[] = [...offers]
     .filter(({ optimistic }) => optimistic !== true)

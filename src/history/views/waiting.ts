@@ -1,4 +1,4 @@
-// Who waits for room, what for, and whether any agent has so much: the first half of every answer to "why does it wait?".
+// The view of pending workloads: their resource requests, and whether any agent can fit them.
 
 import { type Minimum, scalarOf } from "../../allocator/index.ts";
 import { causeLine } from "../../frameworks/diagnosis/text.ts";
@@ -8,14 +8,14 @@ import { jobRows } from "./jobs.ts";
 import type { Inflate } from "./kept.ts";
 import { serviceRows } from "./services.ts";
 
-/** Amounts by name; empty if it has not said what it needs. */
+/** Amounts by resource name; empty if the framework has not declared a request. */
 export type Needs = Readonly<Record<string, number>>;
 
 export interface Waiting {
   readonly kind: "framework" | "service" | "job";
   readonly id: string;
   readonly name: string;
-  /** Whom the allocator knows it as. */
+  /** The framework that receives the offers for this workload. */
   readonly frameworkId: string;
   readonly needs: Needs;
   readonly room: Room;
@@ -23,24 +23,24 @@ export interface Waiting {
 
 export type Waiter = Omit<Waiting, "room">;
 
-/** What keeps it from having a place, as far as amounts tell. */
+/** Whether the request fits on any agent, considering only resource amounts. */
 export type Room =
   | { readonly kind: "no-agents" }
-  /** Also of an agent without any task: of `name` none has more than `largest`. */
+  /** No agent has more than `largest` of the resource `name`, even without tasks. */
   | { readonly kind: "too-large"; readonly name: string; readonly wanted: number; readonly largest: number }
-  /** No agent has all of it together. */
+  /** No single agent has all of the requested resources. */
   | { readonly kind: "nowhere-together" }
-  /** So many agents are large enough, and have too little free. */
+  /** This many agents are large enough, but none has enough free resources. */
   | { readonly kind: "full"; readonly agents: number }
-  /** So many have it free: something else is in the way. */
+  /** This many agents have enough free resources, so something else blocks the placement. */
   | { readonly kind: "free"; readonly agents: number };
 
 const MILLIS = 1_000;
 const SHOWN_MAX = 20;
-/** Whom the allocator knows services and jobs as: they are told of one by one. */
+/** The framework names of the built-in schedulers. Their services and jobs are listed individually. */
 export const KEEPERS = { service: "marathon", job: "jobs" } as const;
 
-/** The first ones, and how many there are. */
+/** Returns the first rows and the total count. */
 export function waitingView(state: ClusterState, inflate: Inflate) {
   const all = [...waiters(state, inflate)];
   const rows: readonly Waiting[] = all
@@ -58,13 +58,15 @@ function causesOf(state: ClusterState, { kind, name }: Waiter, inflate: Inflate)
   );
 }
 
-/** The service or job of that name, if it waits: it has no task yet by which it could be found. Services begin with a slash. */
+/**
+ * Finds a pending service or job by name. It has no task yet that could identify it. Service IDs start with a slash.
+ */
 export function keptWaiter(state: ClusterState, name: string, inflate: Inflate): Waiter | null {
   const isMeant = (each: Waiter) => each.kind !== "framework" && [name, `/${name}`].includes(each.name);
   return [...waiters(state, inflate)].find(isMeant) ?? null;
 }
 
-/** As resources are written: `cpus:1;mem:128`. */
+/** Formats a request as a resource string: `cpus:1;mem:128`. */
 export function needsText(needs: Needs): string {
   return Object.entries(needs)
     .map(([name, amount]) => `${name}:${amount}`)
@@ -95,13 +97,13 @@ function* waitingOf(kind: "service" | "job", rows: Iterable<KeptRow>): Generator
     if (state === "waiting") yield { kind, id, name: id, frameworkId: KEEPERS[kind], needs: { cpus, mem } };
 }
 
-/** For offers: it has none. */
+/** Whether the framework is connected and requests offers, but has none. */
 export function asksInVain({ spec, connection, suppressedRoles, offers }: Framework): boolean {
   const asks = spec.roles.some((role) => !suppressedRoles.includes(role));
   return connection.kind === "connected" && asks && offers.size === 0;
 }
 
-/** Nor did it refuse anything: who does has what it wants, as far as anybody can tell. */
+/** Whether the framework has no tasks and no filters. A framework that declines offers is assumed to need nothing. */
 function hasNothing({ allocator }: ClusterState, { id, tasks }: Framework): boolean {
   const clients = allocator.frameworks.get(id)?.clients.values() ?? [];
   return (

@@ -49,7 +49,7 @@ test("what is asked wrongly says what to do", async () => {
     /outside the log, which ends at entry \d+/,
   );
   expect(await told("--log", LOG, "--from", "97", "--weights", "nobody=2")).toMatch(
-    /nobody is in the role "nobody".*roles there are/,
+    /no framework has the role "nobody".*known roles/,
   );
   expect(await told("--log", LOG, "--from", "97")).toContain("Give --policy, --weights, --quota or a flag");
   expect(await told("--log", LOG, "--from", "97", "--quota", "dev=cpus:4/cpus:2")).toContain(

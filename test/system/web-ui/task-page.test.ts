@@ -1,4 +1,5 @@
-// A task's page in a real browser, on a closed cluster with TLS: what its master passes on reaches the agent as whoever looks at it.
+// Tests the task page in Chromium, on a secured cluster with TLS. The master proxies requests to the agent with the
+// user's identity.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,14 +9,14 @@ import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
-const LOUD = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";
+const CHATTY_COMMAND = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";
 
 let folder: string;
 let cluster: TestCluster;
 let framework: Framework;
 let browser: Browser;
-/** What the browser has against the pages, such as styles that their policy forbids. */
-const complaints: string[] = [];
+/** Browser errors, such as violations of the content security policy. */
+const browserErrors: string[] = [];
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "tepui-task-page-"));
@@ -30,7 +31,7 @@ beforeAll(async () => {
   const tls = ["--tls-cert", file("cert"), "--tls-key", file("key"), "--tls-ca", file("ca")];
   cluster = await startTestCluster({
     masters: 1,
-    // The test itself speaks plain HTTP; the browser and the master, with its agent, do not.
+    // The test's own client uses plain HTTP. The browser, and the master's connection to the agent, use TLS.
     masterFlags: ["--credentials", file("known"), ...tls, "--tls-optional"],
     agentFlags: ["--credential", file("agent"), ...tls],
   });
@@ -39,7 +40,7 @@ beforeAll(async () => {
   await framework.start();
   const needs = { cpus: 0.1, mem: 32 };
   const asked = { id: "asked", ...needs, command: "cat", container: { tty_info: {} } };
-  runTasks(framework, [{ id: "loud", ...needs, command: LOUD }, asked]).catch(() => undefined);
+  runTasks(framework, [{ id: "loud", ...needs, command: CHATTY_COMMAND }, asked]).catch(() => undefined);
   browser = await chromium.launch({
     executablePath: "/usr/bin/chromium",
     args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"],
@@ -59,9 +60,9 @@ async function taskPageAs(username: string, password: string, task = "loud"): Pr
     ignoreHTTPSErrors: true,
   });
   const page = await context.newPage();
-  page.on("pageerror", ({ message }) => void complaints.push(message));
+  page.on("pageerror", ({ message }) => void browserErrors.push(message));
   page.on("console", (message) => {
-    if (message.text().includes("Content Security Policy")) complaints.push(message.text());
+    if (message.text().includes("Content Security Policy")) browserErrors.push(message.text());
   });
   page.setDefaultTimeout(60_000);
   await page.goto(`https://${cluster.apis[0]}/ui/tasks/${framework.id()}/${task}`);
@@ -69,14 +70,14 @@ async function taskPageAs(username: string, password: string, task = "loud"): Pr
   return page;
 }
 
-test("the first questions about the past, which a page asks together, are all answered", async () => {
+test("serves concurrent first requests to the history API", async () => {
   const asked = ["span", "marks", "overview", "tasks", "span", "marks"].map((path) =>
     getJson(`http://${cluster.apis[0]}/tepui/v1/history/${path}`),
   );
   expect(await Promise.all(asked)).toHaveLength(asked.length);
 });
 
-test("a viewer sees the task, and is told why the rest is not for her", async () => {
+test("shows a viewer the task, and explains why the shell, stop and logs are denied", async () => {
   const page = await taskPageAs("eve", "eves-secret");
   await page.getByRole("link", { name: "Shell" }).click();
   await page.getByText("'eve' is not authorized for launch_nested_container_sessions").waitFor();
@@ -85,10 +86,10 @@ test("a viewer sees the task, and is told why the rest is not for her", async ()
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByRole("link", { name: "Logs" }).click();
   await page.getByText("let you see this").waitFor();
-  expect(complaints).toEqual([]);
+  expect(browserErrors).toEqual([]);
 });
 
-test("an admin reads what a task writes, looks around inside, and stops it", async () => {
+test("lets an admin read logs, browse files, use a shell and stop the task", async () => {
   const page = await taskPageAs("kim", "kims-secret");
   await page.getByRole("link", { name: "Logs" }).click();
   const ticks = page.getByRole("region", { name: "stdout" }).getByText("tick");
@@ -117,19 +118,19 @@ test("an admin reads what a task writes, looks around inside, and stops it", asy
   await page.getByRole("heading", { name: "loud killed" }).waitFor();
   await page.getByRole("link", { name: "Logs" }).click();
   await ticks.first().waitFor();
-  expect(complaints).toEqual([]);
+  expect(browserErrors).toEqual([]);
 });
 
-test("a task's own terminal hears what is typed, and is there again after the page has left it", async () => {
+test("sends input to the task's terminal, and reattaches after navigating away", async () => {
   const page = await taskPageAs("kim", "kims-secret", "asked");
   const screen = page.locator(".xterm-rows > div");
-  for (const words of ["good morning", "good night"]) {
+  for (const line of ["good morning", "good night"]) {
     await page.getByRole("link", { name: "Terminal" }).click();
     await page.locator(".xterm.focus").waitFor();
-    await page.keyboard.type(`${words}\n`);
-    // Once by the terminal, and once by the task.
-    await screen.getByText(words).nth(1).waitFor();
+    await page.keyboard.type(`${line}\n`);
+    // The text appears twice: echoed by the terminal, and printed by the task.
+    await screen.getByText(line).nth(1).waitFor();
     await page.getByRole("link", { name: "Files" }).click();
   }
-  expect(complaints).toEqual([]);
+  expect(browserErrors).toEqual([]);
 });

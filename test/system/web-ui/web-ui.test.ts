@@ -1,4 +1,4 @@
-// The pages in a real browser: what runs, why something waits, and how it was before.
+// Tests the web UI in Chromium: navigation, live updates, time travel and accessibility.
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
@@ -29,7 +29,7 @@ beforeAll(async () => {
       "--disable-sync",
     ],
   });
-  // For axe only: the pages' own policy allows no other scripts.
+  // Needed only to inject axe, which the content security policy would block.
   const context = await browser.newContext({ bypassCSP: true });
   page = await context.newPage();
   page.on("pageerror", (error) => void errors.push(error.message));
@@ -53,28 +53,28 @@ async function openTasks(): Promise<void> {
   await page.getByRole("slider", { disabled: false }).waitFor();
 }
 
-/** What stands in the way of people who use a keyboard or a screen reader. */
-async function hindrances(): Promise<readonly string[]> {
+/** Returns the accessibility violations that axe finds on the page. */
+async function accessibilityViolations(): Promise<readonly string[]> {
   const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
   await page.evaluate(axe);
-  const found = (await page.evaluate("axe.run()")) as {
+  const result = (await page.evaluate("axe.run()")) as {
     violations: { id: string; nodes: { html: string }[] }[];
   };
-  return found.violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
+  return result.violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
 }
 
-test("from the overview to a task, whose name stays text", async () => {
+test("navigates from the overview to a task, and escapes HTML in its name", async () => {
   await open("");
   await page.getByText("1 connected").waitFor();
-  expect(await hindrances()).toEqual([]);
+  expect(await accessibilityViolations()).toEqual([]);
   await page.getByRole("link", { name: "Tasks", exact: true }).click();
   await page.getByRole("link", { name: "<b>bold" }).click();
   await page.getByRole("heading", { name: "<b>bold" }).waitFor();
   await page.getByText("finished").first().waitFor();
-  expect(await hindrances()).toEqual([]);
+  expect(await accessibilityViolations()).toEqual([]);
 });
 
-test("who waits for 1,000 CPUs appears by itself on the first page, with the reason", async () => {
+test("shows a pending request for 1,000 CPUs on the overview without a reload, with the reason", async () => {
   await open("");
   await page.getByRole("heading", { name: "Top frameworks" }).waitFor();
   const greedy = new Framework({
@@ -87,33 +87,33 @@ test("who waits for 1,000 CPUs appears by itself on the first page, with the rea
   await page.getByText("Requests 1,000 CPUs, but the largest agent has 4 CPUs.").waitFor();
   await page.getByRole("link", { name: "Explain big" }).click();
   await page.getByText("Reduce the request to at most 4 CPUs, or").waitFor();
-  expect(await hindrances()).toEqual([]);
+  expect(await accessibilityViolations()).toEqual([]);
   await greedy.stop({ teardown: true });
   await page.getByText("The framework has completed").waitFor();
 });
 
 test.each(["agents", "roles", "maintenance", "events"])(
-  "nothing on %s stands in anybody's way",
+  "the %s page has no accessibility violations",
   async (name) => {
     await open(name);
     await page.getByRole("heading", { level: 1 }).waitFor();
-    expect(await hindrances()).toEqual([]);
+    expect(await accessibilityViolations()).toEqual([]);
   },
 );
 
-test("an address that names no moment is answered in words, and the page stays", async () => {
+test("shows an error for an invalid time in the URL, and stays usable", async () => {
   await open("events?at=yesterday-ish");
   await page.getByText("such as 2026-").waitFor();
   await page.getByRole("slider").waitFor();
   await page.getByRole("button", { name: "Back to live" }).click();
-  // What comes to nothing is left out unless somebody asks for it.
+  // Events about unused offers are hidden by default.
   await page.getByText("OffersAccepted").first().waitFor();
   expect(await page.getByText("OffersMade").count()).toBe(0);
   await page.getByRole("button", { name: "Include all offers" }).click();
   await page.getByText("OffersMade").first().waitFor();
 });
 
-test("a key opens the search, which leads everywhere", async () => {
+test("opens the search with a key and navigates to a result", async () => {
   await open("events");
   await page.getByRole("heading", { name: "Events" }).waitFor();
   await page.keyboard.press("/");
@@ -123,33 +123,33 @@ test("a key opens the search, which leads everywhere", async () => {
   await page.keyboard.press("/");
   await page.getByPlaceholder("Search services").fill("bold");
   await page.getByRole("option", { name: "<b>bold" }).waitFor();
-  expect(await hindrances()).toEqual([]);
+  expect(await accessibilityViolations()).toEqual([]);
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "<b>bold" }).waitFor();
 });
 
-test("the slider leads back to before the task, on every page", async () => {
+test("shows the state before the task when the slider is moved back, and keeps the time across pages", async () => {
   await openTasks();
-  const track = async () => (await page.getByRole("slider").boundingBox())?.width;
-  const live = await track();
+  const sliderWidth = async () => (await page.getByRole("slider").boundingBox())?.width;
+  const live = await sliderWidth();
   await page.getByRole("slider").press("Home");
   await page.getByText("No tasks.").waitFor();
-  expect(await track()).toBe(live);
+  expect(await sliderWidth()).toBe(live);
   await page.getByRole("link", { name: "Agents" }).click();
   await page.getByRole("button", { name: "Back to live" }).click();
   await page.getByText("connected").first().waitFor();
 });
 
-test("a page says that it is behind until the moment that was chosen is there", async () => {
+test("marks the page as busy until the selected point in time has loaded", async () => {
   await openTasks();
-  let answer = (): void => undefined;
-  const answered = new Promise<void>((resolve) => {
-    answer = resolve;
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
   });
-  await page.route(/history\/tasks.*at=/, (route) => answered.then(() => route.continue()));
+  await page.route(/history\/tasks.*at=/, (route) => released.then(() => route.continue()));
   await page.getByRole("slider").press("Home");
   await page.locator('main[aria-busy="true"] tbody').getByText("finished").first().waitFor();
-  answer();
+  release();
   await page.locator('main[aria-busy="false"]').getByText("No tasks.").waitFor();
   await page.unrouteAll();
 });
@@ -178,7 +178,7 @@ test("decodes percent signs in the URL exactly once, and supports the back butto
   expect(await page.getByLabel("Search tasks").inputValue()).toBe(id);
 });
 
-test("a page goes on by itself when its master is there again", async () => {
+test("reconnects after the master restarts", async () => {
   await open("agents");
   await page.getByText("connected").first().waitFor();
   const [master] = cluster.masters;

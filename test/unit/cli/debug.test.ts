@@ -139,7 +139,7 @@ test.each([
   ["goto noon", "invalid position"],
   ["goto 99999999", "the log has entries"],
   ["show taks", "did you mean tasks?"],
-  ["why nobody", "was called 'nobody' then"],
+  ["why nobody", "named 'nobody' at this point in time"],
   ["bisect tasks >", "missing at its end"],
   ["step none", "must be a positive integer"],
 ])("rejects %s with a helpful message", async (line, words) => {

@@ -1,4 +1,4 @@
-// Time travel: forth and back by patches, and one line for each event.
+// Tests replay, the patches of each event, and event formatting.
 import { applyPatches, type Patch } from "immer";
 import { describe, expect, it } from "vitest";
 import { describeEvent } from "../../../src/debugger/describe.ts";
@@ -26,7 +26,7 @@ function patched(state: ClusterState, patches: readonly Patch[]): ClusterState {
 }
 
 describe("inspect", () => {
-  it("gives patches that lead from each state to the next, and back", () => {
+  it("yields patches that lead to the next state, and inverse patches that lead back", () => {
     let before = createClusterState();
     for (const { patches, inverse, state } of inspect(before, story().entries())) {
       expect(digest(patched(before, patches))).toBe(digest(state));
@@ -35,14 +35,14 @@ describe("inspect", () => {
     }
   });
 
-  it("names only what an event changed", () => {
+  it("patches only the fields that an event changed", () => {
     const changes = [...inspect(createClusterState(), story().entries())];
     const acknowledged = changes.find(({ event }) => event.kind === "TaskStatusAcknowledged");
     const roots = new Set(acknowledged?.patches.map(({ path }) => path[0]));
     expect(roots).toEqual(new Set(["frameworks", "agents", "eventCount"]));
   });
 
-  it("counts entries from 0 and gives events in their order", () => {
+  it("numbers entries from 0 and yields events in order", () => {
     const cluster = story();
     const seen = [...inspect(createClusterState(), cluster.entries())];
     expect(seen.map(({ event }) => event.kind)).toEqual(
@@ -53,7 +53,7 @@ describe("inspect", () => {
 });
 
 describe("replay", () => {
-  it("goes on from a snapshot as from the log's beginning", () => {
+  it("reaches the same state from a snapshot as from the start of the log", () => {
     const cluster = story();
     const entries = cluster.entries();
     const half = replay(undefined, entries.slice(0, 4));
@@ -62,14 +62,14 @@ describe("replay", () => {
     expect(whole.ok && digest(whole.value)).toBe(digest(cluster.state));
   });
 
-  it("refuses a snapshot that is none", () => {
+  it("rejects an invalid snapshot", () => {
     expect(replay(new Uint8Array([1]), [])).toMatchObject({ ok: false, error: { kind: "malformed" } });
     expect(stateOf(undefined).ok).toBe(true);
   });
 });
 
 describe("describeEvent", () => {
-  it("says what happened in one line each", () => {
+  it("formats each event as one line", () => {
     const lines = story().log.flatMap(({ events }) => events.map(describeEvent));
     expect(lines.slice(0, 8)).toEqual([
       "ClusterFounded cluster c",
@@ -86,7 +86,7 @@ describe("describeEvent", () => {
     );
   });
 
-  it("stays one line whatever a client wrote", () => {
+  it("escapes line breaks in client input", () => {
     const cluster = new Cluster();
     cluster.subscribe({ name: "a\nb\u001b[31m\u2028" });
     const line = describeEvent(

@@ -1,4 +1,4 @@
-// Conditions over a state, where a search through a log stops, and which entry broke a condition.
+// Tests the debugger's expressions, breakpoints, bisection and state diffs.
 import { beforeAll, describe, expect, it } from "vitest";
 import {
   bisect,
@@ -20,7 +20,10 @@ const namesTask: Past["namesTask"] = (name) => (task) => `name of ${task.id}` ==
 let entries: readonly Entry[];
 let past: Past;
 
-/** Three tasks run, one fails, its agent is lost and comes back; between them much that changes no task. */
+/**
+ * Three tasks run and one fails; then their agent becomes unreachable and reregisters. Many entries in between change
+ * no task.
+ */
 beforeAll(() => {
   const cluster = new Cluster();
   const id = cluster.subscribe({ name: "pi" });
@@ -132,16 +135,16 @@ describe("expressions", () => {
     ['leader == "m1', "unclosed quote"],
     ["leader.id", 'after "leader"'],
     ["[1]", "not supported"],
-  ])("%s is refused in words that help", (text, words) => {
+  ])("rejects %s with a helpful message", (text, words) => {
     const expression = readExpression(text, namesTask);
     expect(expression.ok ? "" : expression.error).toContain(words);
   });
 });
 
-describe("stops", () => {
+describe("breakpoints", () => {
   const failed = { about: [new Set(["b"])], words: ["task_failed"], lineOf: describeEvent };
 
-  it("at events, and at the nearest on the way back", async () => {
+  it("stops at a matching event, forward and backward", async () => {
     const stop = { events: failed, condition: null, watched: null };
     const there = await findStop(past, 0, 1, [stop]);
     expect(kindsAt(there?.index ?? 0)).toContain("TaskStatusUpdated");
@@ -149,7 +152,7 @@ describe("stops", () => {
     expect(await findStop(past, there?.index ?? 0, 1, [stop])).toBeNull();
   });
 
-  it("where a condition comes true, not where it goes on being so", async () => {
+  it("stops when a condition becomes true, but not while it stays true", async () => {
     const stop = { events: null, condition: read("tasks.running >= 2"), watched: null };
     const first = await findStop(past, 0, 1, [stop]);
     expect(read("tasks.running").of(stateAfter(first?.index ?? 0))).toBe(2);
@@ -157,7 +160,7 @@ describe("stops", () => {
     expect(await findStop(past, past.last, -1, [stop])).toEqual(first);
   });
 
-  it("at each change of a value, with what it was", async () => {
+  it("stops at each change of a watched value", async () => {
     const stop = { events: null, condition: null, watched: read("tasks.running") };
     const seen: unknown[] = [];
     for (
@@ -179,12 +182,12 @@ describe("bisect", () => {
     expect(broken?.events[broken.event]?.kind).toBe("TaskStatusUpdated");
   });
 
-  it("says that nothing broke", async () => {
+  it("returns null if the condition never changes", async () => {
     expect(await bisect(past, read("tasks < 10"), 0, past.last)).toBeNull();
   });
 });
 
-it("differences are told in words", () => {
+it("formats the differences between two states", () => {
   const between = (from: number, to: number) =>
     differencesOf(sightOf(stateAfter(from)), sightOf(stateAfter(to))).map(differenceText);
   expect(between(0, 1)).toContain("  leader: none → m1");

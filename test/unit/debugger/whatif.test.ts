@@ -1,4 +1,4 @@
-// A recorded history under another policy: two roles, of which one has all the weight and keeps the other waiting.
+// Tests what-if simulation on a history with two roles, in which the role with the higher weight starves the other.
 import { describe, expect, it } from "vitest";
 import { type OtherPolicy, sharesSvg, type WhatifReport, whatif } from "../../../src/debugger/index.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -19,9 +19,9 @@ interface History {
 }
 
 /**
- * Tasks of a whole agent each, taken at once whenever one is offered; rich has a hundred times the weight of poor.
- * @param policyAt what the operator has set from that second on
- * @param act what else happens at each second
+ * Each task needs a whole agent and is launched on the first offer. The role "rich" has 100 times the weight of "poor".
+ * @param policyAt the allocation policy from that second on
+ * @param act runs additional actions at each second
  */
 function record(
   policyAt: ReadonlyMap<number, Partial<Policy>> = new Map(),
@@ -84,7 +84,7 @@ describe("whatif", () => {
   const history = record();
   const equal: OtherPolicy = { ...SAME, weights: [{ role: RICH, weightMillis: 1_000 }] };
 
-  it("lets a starved role wait less under other weights, and the one that starved it more", () => {
+  it("shifts wait time from the starved role to the other under different weights", () => {
     const report = run(history, equal);
     const waits = (role: RoleName) => [
       rowOf(report, "baseline", role).meanWaitMs ?? 0,
@@ -96,7 +96,7 @@ describe("whatif", () => {
     expect(richAfter).toBeGreaterThan(richBefore);
   });
 
-  it("starts in the simulation of the recorded policy what was started, about when it was", () => {
+  it("launches the recorded tasks at about the recorded times in the baseline", () => {
     const report = run(history, SAME);
     for (const role of [RICH, POOR]) {
       const [really, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
@@ -114,7 +114,7 @@ describe("whatif", () => {
     expect(report.offers.moments).toBeGreaterThan(0);
   });
 
-  it("counts how many tasks wait over time: at first all but the one that starts at once, none in the end", () => {
+  it("counts pending tasks over time: all but one at the start, none at the end", () => {
     const report = run(history, SAME);
     for (const arm of ["recorded", "baseline"] as const) {
       const { waitingTasks, started } = rowOf(report, arm, POOR);
@@ -124,7 +124,7 @@ describe("whatif", () => {
     }
   });
 
-  it("names the first offers that differ, and to whom they went in each run", () => {
+  it("lists the first offers that differ, with their recipients in each run", () => {
     const { offers, from } = run(history, equal);
     const [first] = offers.first;
     expect(first?.at).toBeGreaterThanOrEqual(from);
@@ -133,7 +133,7 @@ describe("whatif", () => {
     expect(offers.differing).toBeLessThanOrEqual(offers.moments);
   });
 
-  it("offers nothing of agents while operators kept them out, and what they drained comes to its end", () => {
+  it("makes no offers from deactivated agents, and completes recorded drains", () => {
     const config = { maxGraceNanos: null, markGone: false };
     const drained = record(new Map(), (cluster, second, agents) => {
       for (const agentId of second === 5 ? agents.slice(1) : [])
@@ -153,7 +153,7 @@ describe("whatif", () => {
     }
   });
 
-  it("passes weeks of rest in a few steps, and is awake for what comes after them", () => {
+  it("skips idle weeks in a few steps, and processes the events after them", () => {
     const cluster = new Cluster();
     const framework = cluster.subscribe({ name: "f", roles: [RICH] });
     const snapshot = encodeSnapshot(cluster.state);
@@ -174,7 +174,7 @@ describe("whatif", () => {
     expect(rowOf(report, "baseline", RICH)).toMatchObject({ started: 1, waiting: 0 });
   });
 
-  it("begins a whole log with its first entry", () => {
+  it("starts at the first entry when given a whole log", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ roles: [RICH] });
     cluster.agent(scalars({ cpus: 1, mem: 1_024 }));
@@ -187,11 +187,11 @@ describe("whatif", () => {
     expect(rowOf(report, "recorded", RICH).meanShare).toBeGreaterThan(0.9);
   });
 
-  it("gives the same report each time", () => {
+  it("is deterministic", () => {
     expect(run(history, equal)).toEqual(run(history, equal));
   });
 
-  it("holds a role to the limits of a quota", () => {
+  it("enforces quota limits", () => {
     const limits = [["cpus", 1_000] as const];
     const report = run(history, {
       ...SAME,
@@ -202,26 +202,26 @@ describe("whatif", () => {
     expect(rowOf(report, "other", RICH).started).toBeLessThanOrEqual(12);
   });
 
-  it("with plain DRF does as with equal weights", () => {
+  it("treats plain DRF as equal weights", () => {
     expect(run(history, { ...SAME, plain: true }).other).toEqual(run(history, equal).other);
   });
 
-  it("draws by weight whatever anybody holds with random order: the light role waits longer, the same each time", () => {
+  it("makes the low-weight role wait longer under the random sorter, deterministically", () => {
     const random = run(history, { ...SAME, settings: RANDOM });
     const [before, after] = [rowOf(random, "baseline", POOR), rowOf(random, "other", POOR)];
     expect(after.meanWaitMs).toBeGreaterThan(before.meanWaitMs ?? 0);
     expect(run(history, { ...SAME, settings: RANDOM })).toEqual(random);
   });
 
-  it("refuses roles in which nobody is", () => {
+  it("rejects roles that no framework has", () => {
     const policy = { ...SAME, weights: [{ role: asId<RoleName>("nobody"), weightMillis: 1_000 }] };
     const result = [...whatif(history.snapshot, history.entries, policy)];
     expect(result).toEqual([]);
     const last = whatif(history.snapshot, history.entries, policy).next().value;
-    expect(last).toMatchObject({ ok: false, error: expect.stringContaining("roles there are: poor, rich") });
+    expect(last).toMatchObject({ ok: false, error: expect.stringContaining("known roles: poor, rich") });
   });
 
-  it("draws both arms as well-formed SVG", () => {
+  it("plots both runs as well-formed SVG", () => {
     const svg = sharesSvg(run(history, equal));
     expect(svg.match(/<polyline /g)).toHaveLength(12);
     expect(svg).not.toMatch(/NaN|Infinity|undefined/);
@@ -229,7 +229,7 @@ describe("whatif", () => {
   });
 });
 
-describe("whatif under settings that were recorded", () => {
+describe("whatif with recorded settings", () => {
   const LATE = 20;
   const nobody: Partial<Policy> = { whitelist: new Set(["elsewhere"]), allocationIntervalMs: 2_000 };
   const listed: Partial<Policy> = { ...nobody, whitelist: new Set(["host"]) };
@@ -242,7 +242,7 @@ describe("whatif under settings that were recorded", () => {
   const waits = (report: WhatifReport, arm: "recorded" | "baseline" | "other") =>
     [RICH, POOR].map((role) => rowOf(report, arm, role).meanWaitMs ?? 0);
 
-  it("simulates the recorded policy by them, also where they changed", () => {
+  it("uses the recorded settings in the baseline, including their changes", () => {
     const report = run(late, SAME);
     for (const wait of [...waits(report, "recorded"), ...waits(report, "baseline")])
       expect(wait).toBeGreaterThanOrEqual(LATE * 1_000);
@@ -250,7 +250,7 @@ describe("whatif under settings that were recorded", () => {
       expect(Math.abs(wait - (waits(report, "recorded")[at] ?? 0))).toBeLessThan(2_500);
   });
 
-  it("finds no difference under settings that are those recorded, and one under those that are not", () => {
+  it("reports differences only if the settings differ from the recorded ones", () => {
     const same = run(late, { ...SAME, settings: { allocationIntervalMs: 2_000, roleSorter: "drf" } });
     expect(same.other).toEqual(same.baseline);
     expect(same.offers.differing).toBe(0);
@@ -259,14 +259,14 @@ describe("whatif under settings that were recorded", () => {
       expect(wait).toBeLessThan((waits(other, "baseline")[at] ?? 0) - 5_000);
   });
 
-  it("lets a setting that is given hold throughout, and the others change as they did", () => {
+  it("applies an overridden setting throughout, and replays changes to the others", () => {
     const never = run(late, { ...SAME, settings: { whitelist: new Set() } });
     expect(never.offers.moments).toBeGreaterThan(0);
     for (const role of [RICH, POOR])
       expect(rowOf(never, "other", role)).toMatchObject({ offers: 0, started: 0, waiting: 12 });
   });
 
-  it("ends offers that nobody answers when there is a timeout, and shows what they hold to who has waited, so that another may use it", () => {
+  it("frees hoarded resources for another role with an offer timeout or optimistic offers", () => {
     const hoarded = hoarding();
     const timeout = run(hoarded, { ...SAME, settings: { offerTimeoutMs: 3_000 } });
     expect(rowOf(timeout, "baseline", POOR)).toMatchObject({ started: 1, meanWaitMs: 60_000 });
@@ -279,7 +279,10 @@ describe("whatif under settings that were recorded", () => {
   });
 });
 
-/** Rich holds the only agent by an offer that it does not answer; poor is given it in the last second, when rich leaves. */
+/**
+ * "rich" holds an offer for the only agent and never responds. "poor" gets the agent in the last second, when "rich"
+ * leaves.
+ */
 function hoarding(): History {
   const cluster = new Cluster();
   const rich = cluster.subscribe({ name: RICH, roles: [RICH] });
@@ -296,7 +299,7 @@ function hoarding(): History {
 }
 
 describe("sharesSvg", () => {
-  it("escapes what a role is called", () => {
+  it("escapes role names", () => {
     const shares = [0, 0.5, 1];
     const waits = { waiting: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };
     const counts = { offers: 0, started: 0, ...waits, meanShare: 0.5, meanOffered: 0 };
@@ -311,7 +314,7 @@ describe("sharesSvg", () => {
   });
 });
 
-/** Elements that are not closed in their order; the text between tags must hold no markup. */
+/** Returns the elements that are not closed in order. Text between tags must contain no markup. */
 function unclosed(xml: string): readonly string[] {
   const open: string[] = [];
   const rest = xml.replace(

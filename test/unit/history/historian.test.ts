@@ -1,4 +1,4 @@
-// Any moment of a log that was cut into stretches is what a replay from its beginning gives.
+// Tests that the state at any point of a segmented log equals a replay from the start.
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-/** Tasks that come and go, and an agent that is lost. */
+/** A log in which tasks start and finish and an agent is lost. */
 function story(): readonly Entry[] {
   const cluster = new Cluster();
   const id = cluster.subscribe();
@@ -50,19 +50,22 @@ async function historianOf(entries: readonly Entry[], cutEvery: number): Promise
   return new Historian(shelf, [follower]);
 }
 
-test.each([1, 4, 1_000])("with stretches of %i entries, in any order of asking", async (cutEvery) => {
-  const entries = story();
-  const historian = await historianOf(entries, cutEvery);
-  const indexes = entries.map((_, i) => i + 1);
-  for (const index of [...indexes, ...indexes.toReversed(), 3, 9, 4]) {
-    const expected = replay(undefined, entries.slice(0, index));
-    if (!expected.ok) throw new Error(expected.error.message);
-    const found = await historian.look({ kind: "index", index }, ({ state }) => digest(state));
-    expect(found, `after entry ${index}`).toBe(digest(expected.value));
-  }
-});
+test.each([1, 4, 1_000])(
+  "matches a full replay with segments of %i entries, in any query order",
+  async (cutEvery) => {
+    const entries = story();
+    const historian = await historianOf(entries, cutEvery);
+    const indexes = entries.map((_, i) => i + 1);
+    for (const index of [...indexes, ...indexes.toReversed(), 3, 9, 4]) {
+      const expected = replay(undefined, entries.slice(0, index));
+      if (!expected.ok) throw new Error(expected.error.message);
+      const found = await historian.look({ kind: "index", index }, ({ state }) => digest(state));
+      expect(found, `after entry ${index}`).toBe(digest(expected.value));
+    }
+  },
+);
 
-test("a time is the last entry by then, also where the clock was set back", async () => {
+test("resolves a time to the last entry at or before it, even if the clock was set back", async () => {
   const entries = story().map((entry, i) => ({
     ...entry,
     wall: (i < 10 ? 5_000 + i : 4_000 + i) as Entry["wall"],
@@ -74,7 +77,7 @@ test("a time is the last entry by then, also where the clock was set back", asyn
   expect(await at(3_999)).toBeNull();
 });
 
-test("whoever has asked about the newest stretch finds in it what came later, also once it is on the shelf", async () => {
+test("finds entries appended to a segment after it was queried, also once it is cached", async () => {
   const shelf = await Shelf.open(createNodeDisk(folder), compressors());
   const follower = new Follower(createClusterState(), 0).keep();
   const historian = new Historian(shelf, [follower]);
@@ -91,7 +94,7 @@ test("whoever has asked about the newest stretch finds in it what came later, al
   expect((await historian.stretchWith(8))?.stretch.entries).toHaveLength(follower.index);
 });
 
-test("of a long log only the part that is wanted is read", async () => {
+test("reads only the requested part of a long log", async () => {
   const entries = story();
   const historian = await historianOf(entries, 2);
   const read = vi.spyOn(Shelf.prototype, "read");
@@ -108,7 +111,7 @@ test("of a long log only the part that is wanted is read", async () => {
   expect(digest(again.value)).toBe(digest(whole.value));
 });
 
-test("what is on the shelf is found again, and what is no stretch any more is passed over", async () => {
+test("reloads cached segments, and skips corrupt ones", async () => {
   const entries = story();
   await historianOf(entries, 4);
   const names = (await readdir(folder)).filter((name) => !name.endsWith(".marks"));
@@ -121,7 +124,7 @@ test("what is on the shelf is found again, and what is no stretch any more is pa
   expect(await historian.look({ kind: "index", index: 6 }, ({ index }) => index)).toBeNull();
 });
 
-test("drafts and what another version wrote are removed, and a file that is somebody else's stays", async () => {
+test("removes temporary files and other versions' segments, but not unrelated files", async () => {
   await writeFile(join(folder, "1-2.stretch.gz.draft"), "half");
   await writeFile(join(folder, "notes.txt"), "mine");
   const ofAnotherVersion = `${"0".repeat(14)}-${"1".repeat(14)}-${"0".repeat(12)}-${"1".repeat(12)}.stretch.zst`;
@@ -131,7 +134,7 @@ test("drafts and what another version wrote are removed, and a file that is some
   expect(await readdir(folder)).toEqual(["notes.txt"]);
 });
 
-test("what follows a hole is not kept", async () => {
+test("drops the segments after a gap", async () => {
   await historianOf(story(), 4);
   const before = await Shelf.open(createNodeDisk(folder), compressors());
   const [, second] = before.list();
@@ -141,7 +144,7 @@ test("what follows a hole is not kept", async () => {
   expect((await readdir(folder)).filter((name) => !name.endsWith(".marks"))).toHaveLength(1);
 });
 
-test("questions by name", async () => {
+test("routes requests to views by path", async () => {
   const historian = await historianOf(story(), 5);
   const ask = async (path: string, query = {}) =>
     await answer(
@@ -180,7 +183,7 @@ test("questions by name", async () => {
   const heard = await kinds({ offers: "false" });
   expect(heard).toContain("OffersAccepted");
   expect(heard).not.toContain("OffersMade");
-  // As the page shows an agent's id, with a blank that came along.
+  // The short agent ID from the web UI, pasted with surrounding spaces.
   expect(await kinds({ about: " S0 " })).toContain("AgentUnreachable");
   expect(await ask("tasks/%/x")).toMatchObject({ status: 400 });
   expect((await ask("marks")).value).toMatchObject({

@@ -1,5 +1,5 @@
-// A state that was copied, or kept in the history's index, is whole and goes on by itself, whatever happens: the newest recorded
-// history holds every kind of event.
+// Tests that a copied or cached state is complete and independent of the original. The newest recorded history contains
+// every event kind.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { contentOf, evolveBy } from "../../../src/debugger/index.ts";
@@ -24,7 +24,7 @@ async function recorded(): Promise<readonly Entry[]> {
 test.each([
   { name: "copied", again: copyState },
   { name: "packed", again: (state: Parameters<typeof encodeAnchor>[0]) => decodeAnchor(encodeAnchor(state)) },
-])("a state that was $name", async ({ again }) => {
+])("a $name state evolves independently of the original", async ({ again }) => {
   const entries = await recorded();
   const state = createClusterState();
   let begun = 0;

@@ -1,8 +1,8 @@
-// Records come back from a table as they were, whatever is in them.
+// Tests that records survive a round trip through the columnar encoding.
 import { expect, test } from "vitest";
 import { recordsOf, tableOf } from "../../../src/history/table.ts";
 
-test("records of several shapes, with lists of records, of lists and of nothing", () => {
+test("round-trips records of several shapes, with nested and empty arrays", () => {
   const records = [
     { id: "a", parts: [{ at: 1 }, { at: 2 }], pairs: [["x", 1]], all: [new Map([["k", 1]])], note: null },
     { id: "", parts: [], pairs: [], all: [], note: "n" },

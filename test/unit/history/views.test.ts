@@ -1,4 +1,4 @@
-// What pages are told: who waits and why, what services and jobs keep, who holds what, and what has changed.
+// Tests the history views and the change notifications that the web UI uses.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
 import { Cluster, scalars, taskSpec } from "../state/cluster.ts";
 
-/** Of the shelf alone: it removes what it does not know. */
+/** Dedicated to the segment cache, which removes files that it does not recognize. */
 let folder: string;
 
 beforeEach(async () => {
@@ -24,11 +24,11 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-/** As a master's reader has it. */
+/** Follows the log as a master's history reader does. */
 async function followed(cluster: Cluster) {
   const follower = new Follower(createClusterState(), 0).keep();
   const news = new NewsDesk(follower);
-  // The first of a log is Raft's own.
+  // The first entry of a log is internal to Raft.
   const take = (): void => {
     for (const [i, entry] of cluster.entries().entries())
       if (i + 2 > follower.index)
@@ -51,7 +51,7 @@ function keep(cluster: Cluster, name: string, values: Readonly<Record<string, un
   });
 }
 
-test("a task that asks for more than any agent has waits for that, and says so", async () => {
+test("reports a request that is larger than any agent", async () => {
   const cluster = new Cluster();
   cluster.agent(scalars({ cpus: 2, mem: 4096 }));
   const minimum = [{ cpus: 1_000_000, mem: 32_000 }];
@@ -67,7 +67,7 @@ test("a task that asks for more than any agent has waits for that, and says so",
   ]);
 });
 
-test("room that is taken, and room that something else keeps it from", async () => {
+test("distinguishes full agents from free agents that are blocked for another reason", async () => {
   const cluster = new Cluster();
   const agentId = cluster.agent(scalars({ cpus: 2, mem: 4096 }));
   const busy = cluster.subscribe({ name: "busy" });
@@ -83,7 +83,7 @@ test("room that is taken, and room that something else keeps it from", async () 
   expect(await roomFor("cpus:0.5")).toEqual({ kind: "free", agents: 1 });
 });
 
-test("services and jobs are read from what they keep, packed or not", async () => {
+test("reads services and jobs from their stores, compressed or not", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const definition = {
@@ -135,7 +135,7 @@ test("services and jobs are read from what they keep, packed or not", async () =
   expect(await ask("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
 });
 
-test("of a service with very many instances those are shown that do not run as they should", async () => {
+test("lists the failing instances of a very large service first", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const instance = (id: string, condition: string) => ({
@@ -153,7 +153,7 @@ test("of a service with very many instances those are shown that do not run as t
   expect(shown.notShown).toBeGreaterThan(0);
 });
 
-test("what others keep under the names of services and jobs keeps nobody from an answer", async () => {
+test("ignores unrelated values in stores named like those of services and jobs", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const put = ["job/a", "run/b", "task/b/0"].map((key) => ({ key, value: "done" }));
@@ -163,7 +163,7 @@ test("what others keep under the names of services and jobs keeps nobody from an
   for (const path of ["waiting", "services", "jobs"]) expect(await ask(path)).toMatchObject({ total: 0 });
 });
 
-test("roles by their dominant share, with what their quota leaves", async () => {
+test("lists roles with their dominant share and quota usage", async () => {
   const cluster = new Cluster();
   const agentId = cluster.agent(scalars({ cpus: 4, mem: 4096 }));
   cluster.subscribe();
@@ -175,23 +175,23 @@ test("roles by their dominant share, with what their quota leaves", async () => 
   });
 });
 
-test("another leader is told of as one that took the place of the former", async () => {
+test("marks a leader change with the name of the previous leader", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   const { ask } = await followed(cluster);
   const { marks } = (await ask("marks")) as { marks: { text: string }[] };
-  expect(marks.at(-1)?.text).toContain("m2 leads in place of m1");
+  expect(marks.at(-1)?.text).toContain("m2 was elected leader, replacing m1");
 });
 
 test.each([
   [false, [1, 2, null]],
   [true, [2, 1, null]],
-])("what has no value comes last in a list, descending or not (%s)", (isDescending, expected) => {
+])("sorts null values last (descending: %s)", (isDescending, expected) => {
   const all = [null, 2, 1].map((at) => ({ at }));
   expect(listed(all, { sort: "at", isDescending }).rows.map(({ at }) => at)).toEqual(expected);
 });
 
-test("of very many those are shown that come first, in the order in which people count", () => {
+test("returns the first rows of a long list in natural order", () => {
   const all = Array.from({ length: 5_000 }, (_, i) => ({ name: `host-${(i * 7) % 5_000}`, group: i % 2 }));
   const { total, rows } = listed(all, { sort: "name", offset: 9, limit: 3 });
   expect([total, rows.map(({ name }) => name)]).toEqual([5_000, ["host-9", "host-10", "host-11"]]);
@@ -203,11 +203,11 @@ test("of very many those are shown that come first, in the order in which people
     search: "HOST",
   });
   expect(last).toMatchObject({ total: 2_500, rows: [{ group: 1 }] });
-  // Equals stay as they were.
+  // The sort is stable.
   expect(listed(all, { sort: "group", limit: 2 }).rows).toEqual([all[0], all[2]]);
 });
 
-test("tasks are cut and put in order by what their rows say", async () => {
+test("filters and sorts tasks by their row fields", async () => {
   const cluster = new Cluster();
   cluster.agent(scalars({ cpus: 4, mem: 4096 }));
   const id = cluster.subscribe();
@@ -223,7 +223,7 @@ test("tasks are cut and put in order by what their rows say", async () => {
   expect(await ask("tasks", { toString: "x" })).toMatchObject({ total: 0 });
 });
 
-test("what somebody ordered is a mark, and not what it led to, nor who looks at files", async () => {
+test("marks operator actions, but not their effects or file reads", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const agentId = cluster.agent();
@@ -238,7 +238,7 @@ test("what somebody ordered is a mark, and not what it led to, nor who looks at 
   expect(orders.map(({ text }) => text.split(" ")[0])).toEqual(["AgentDeactivated"]);
 });
 
-test("news are told once, and name what they touch", async () => {
+test("reports each change once, with the affected parts", async () => {
   const cluster = new Cluster();
   cluster.agent();
   const { news } = await followed(cluster);
@@ -246,7 +246,7 @@ test("news are told once, and name what they touch", async () => {
   expect(news.take(0).touched).toEqual([]);
 });
 
-test("what changes without end is told of once a second, and keeps nothing else back", async () => {
+test("limits a constantly changing part to one notification per second, without delaying other parts", async () => {
   const cluster = new Cluster();
   const id = cluster.subscribe();
   cluster.agent();
@@ -265,7 +265,7 @@ test("what changes without end is told of once a second, and keeps nothing else 
   expect([touchedAt(1_000), touchedAt(1_100)]).toEqual([["tasks"], []]);
 });
 
-test("what is in use is what tasks hold, whatever is offered", async () => {
+test("counts the resources of tasks as used, but not those of offers", async () => {
   const cluster = new Cluster();
   const agentId = cluster.agent(scalars({ cpus: 4, mem: 4096 }));
   const id = cluster.subscribe();
@@ -281,7 +281,7 @@ test("what is in use is what tasks hold, whatever is offered", async () => {
   expect(await ask(`frameworks/${id}`)).toMatchObject({ cpus: 1, mem: 32, cpusOffered: 3 });
 });
 
-test("the log again under another weight, and rules that cannot be read", async () => {
+test("simulates the log with another weight, and rejects invalid policies", async () => {
   const cluster = new Cluster();
   cluster.agent();
   const id = cluster.subscribe();
@@ -295,7 +295,7 @@ test("the log again under another weight, and rules that cannot be read", async 
   });
   expect(await ask("whatif", { weights: "dev" })).toContain("role:2");
   expect(await ask("whatif", { quotas: "dev cpus:3/1" })).toContain("cpus:2/8");
-  expect(await ask("whatif", { weights: "nobody:2" })).toContain("nobody is in the role");
+  expect(await ask("whatif", { weights: "nobody:2" })).toContain("no framework has the role");
 });
 
 const step = (action: string, specId = "/web") => [{ action, specId }];
@@ -305,7 +305,7 @@ test.each([
   ["is new", [], [step("ScaleApplication")], 2],
   ["has lost an instance", [["v1", "Running"]], [], 1],
   [
-    "is upgraded, and no new one has a place",
+    "is being updated with no new instance placed",
     [
       ["v1", "Running"],
       ["v1", "Running"],
@@ -314,7 +314,7 @@ test.each([
     2,
   ],
   [
-    "is upgraded one by one",
+    "is being updated one instance at a time",
     [
       ["v1", "Running"],
       ["v2", "Provisioned"],
@@ -322,9 +322,9 @@ test.each([
     RESTART,
     0,
   ],
-  ["comes after another", [], [step("ScaleApplication", "/db"), step("ScaleApplication")], 0],
+  ["waits for a dependency", [], [step("ScaleApplication", "/db"), step("ScaleApplication")], 0],
   [
-    "has all",
+    "has all its instances",
     [
       ["v1", "Running"],
       ["v2", "Provisioned"],
@@ -332,7 +332,7 @@ test.each([
     [],
     0,
   ],
-])("of a service that %s, instances wait that are not in its store", async (_what, there, steps, waiting) => {
+])("counts unpersisted instances as pending for a service that %s", async (_what, there, steps, waiting) => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const definition = {

@@ -1,4 +1,4 @@
-// What a task has written, on its way to a page: lines out of pieces that end anywhere, and text that steers nothing.
+// Tests the handling of task output in the web UI: line splitting, the file window, ANSI escapes and RecordIO.
 import { expect, it } from "vitest";
 import { parseAnsi } from "../../../web/src/task/ansi.ts";
 import {
@@ -17,7 +17,7 @@ import { encodeRecord, RecordDecoder } from "../../../web/src/task/recordio.ts";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const linesOf = ({ blocks }: FileWindow) => blocks.flatMap(({ lines }) => lines);
 
-it("puts lines together, however they come", () => {
+it("assembles lines from chunks that end anywhere", () => {
   const file = bytes("één\nzwei\n\nthree");
   let window = emptyWindow(0);
   for (const byte of file) window = append(window, Uint8Array.of(byte));
@@ -28,7 +28,7 @@ it("puts lines together, however they come", () => {
   ]);
 });
 
-it("reads back from any place, each line once", () => {
+it("loads each line once when reading backward", () => {
   const text = Array.from({ length: 500 }, (_, at) => `line ${at}`).join("\n");
   const file = bytes(`${text}\n`);
   for (const chunkSize of [20, 64, 1_000]) {
@@ -43,7 +43,7 @@ it("reads back from any place, each line once", () => {
   }
 });
 
-it("stays small in a long file, and finds its way back to any line", () => {
+it("bounds the window in a long file, and finds any line", () => {
   const file = bytes(Array.from({ length: 30_000 }, (_, at) => `line ${at}.\n`).join(""));
   let window = emptyWindow(0);
   for (let at = 0; at < file.length; at += 9_999) window = append(window, file.subarray(at, at + 9_999));
@@ -71,7 +71,7 @@ function textAt(
   return blocks.find(({ offset }) => offset === position?.offset)?.lines[position?.line ?? 0];
 }
 
-it("keeps colours, and drops or shows all else that a terminal would obey", () => {
+it("keeps colors, drops other escape sequences and shows control characters", () => {
   const render = (line: string) =>
     parseAnsi(line).map(({ text, className }) => (className === "" ? text : `<${className}>${text}`));
   expect(render("\u001b[1;31mred\u001b[0m plain")).toEqual(["<bold fg-1>red", " plain"]);
@@ -81,7 +81,7 @@ it("keeps colours, and drops or shows all else that a terminal would obey", () =
   expect(render("a\u0007b\u0000\tc").join("")).toBe("a␇b␀\tc");
 });
 
-it("reads an agent's records out of pieces that end anywhere", () => {
+it("decodes RecordIO from chunks that end anywhere", () => {
   const decoder = new RecordDecoder();
   const stream = [{ a: "ö" }, { b: 1 }].flatMap((message) => [...encodeRecord(message)]);
   expect(stream.flatMap((byte) => decoder.decode(Uint8Array.of(byte)))).toEqual([{ a: "ö" }, { b: 1 }]);
