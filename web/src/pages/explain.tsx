@@ -171,7 +171,7 @@ function Reports({ subject, needs, of }: ReportsProps) {
 }
 
 function ReportSection({ report, of }: { readonly report: Report; readonly of: string }) {
-  const { framework, task, needs, room, roles, agents } = report;
+  const { framework, task, needs, room: fit, roles, agents } = report;
   const name = of !== "" ? of : (task?.id ?? framework.name.replace(/^run /, ""));
   return (
     <div className="report">
@@ -192,7 +192,7 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
         {Object.keys(needs).length > 0 && (
           <article className="wide">
             <h2>Requested and available resources</h2>
-            <Comparison needs={needs} agents={agents} room={room} />
+            <Comparison needs={needs} agents={agents} fit={fit} />
           </article>
         )}
         {roles?.some(({ levels }) => levels.length > 0) === true && (
@@ -220,7 +220,7 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
 }
 
 /** Summarizes the report in one sentence. */
-function headline({ framework, task, room, roles, needs }: Report): string {
+function headline({ framework, task, room: fit, roles, needs }: Report): string {
   if (task !== null && task.state !== "TASK_STAGING")
     return `Not pending: the task is ${formatState(task.state)}${task.hostname === null ? "" : ` on ${task.hostname}`}.`;
   if (framework.state === "completed") return "The framework has completed and no longer receives offers.";
@@ -228,21 +228,21 @@ function headline({ framework, task, room, roles, needs }: Report): string {
     return "The framework is disconnected and receives no offers until it reconnects.";
   if (roles?.every(({ status }) => status === "suppressed") === true)
     return "Not pending: the framework has suppressed offers.";
-  if (room === null || (Object.keys(needs).length === 0 && room.kind === "free"))
+  if (fit === null || (Object.keys(needs).length === 0 && fit.kind === "free"))
     return "The framework receives offers in allocation order. It has not declared a resource request.";
-  return describeFit(room, Object.keys(needs).length > 0);
+  return describeFit(fit, Object.keys(needs).length > 0);
 }
 
 /** Suggests changes that would allow the placement. */
-function remedies({ framework, task, room, needs, counts }: Report): readonly string[] {
-  if (framework.state !== "connected" || task !== null || room === null) return [];
-  switch (room.kind) {
+function remedies({ framework, task, room: fit, needs, counts }: Report): readonly string[] {
+  if (framework.state !== "connected" || task !== null || fit === null) return [];
+  switch (fit.kind) {
     case "no-agents":
       return ["Start an agent."];
     case "too-large":
       return [
-        `Reduce the request to at most ${formatResource(room.name, room.largest)}, or`,
-        `add an agent with at least ${formatResource(room.name, room.wanted)}.`,
+        `Reduce the request to at most ${formatResource(fit.name, fit.largest)}, or`,
+        `add an agent with at least ${formatResource(fit.name, fit.wanted)}.`,
       ];
     case "nowhere-together":
       return [`Add an agent with ${formatResources(needs)}, or reduce the request.`];
@@ -260,14 +260,14 @@ function remedies({ framework, task, room, needs, counts }: Report): readonly st
 interface ComparisonProps {
   readonly needs: Resources;
   readonly agents: Report["agents"];
-  readonly room: ResourceFit | null;
+  readonly fit: ResourceFit | null;
 }
 
 const AGENT_BARS_MAX = 4;
 
 /** Draws the request and the agents on one scale per resource, so that an oversized request is obvious. */
-function Comparison({ needs, agents, room }: ComparisonProps) {
-  const bottleneck = room?.kind === "too-large" ? room.name : null;
+function Comparison({ needs, agents, fit }: ComparisonProps) {
+  const bottleneck = fit?.kind === "too-large" ? fit.name : null;
   const names = Object.keys(needs).sort((a, b) => Number(b === bottleneck) - Number(a === bottleneck));
   return names.map((name) => {
     const requested = needs[name] ?? 0;

@@ -124,7 +124,7 @@ export function JobPage({ id }: { readonly id: string }) {
           <PropertyList
             items={[
               ...(description === "" ? [] : [["Description", description] as const]),
-              ["Command", <code key="runs">{runs}</code>],
+              ["Image or command", <code key="runs">{runs}</code>],
               ["Schedule", when || "on demand"],
               ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
             ]}

@@ -24,7 +24,7 @@ export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) 
   return (
     <ul className="plain pending">
       {rows.map((row) => {
-        const { kind, id, name, frameworkId, needs, room } = row;
+        const { kind, id, name, frameworkId, needs } = row;
         const isFramework = kind === "framework";
         const hasRequest = Object.keys(needs).length > 0;
         const page = isFramework
@@ -35,7 +35,7 @@ export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) 
             <div>
               <strong>{name.replace(/^\//, "")}</strong>{" "}
               <span className="muted">{formatResources(needs) || kind}</span>
-              <p>{isFramework ? describeFit(room, hasRequest) : row.causes.join("; ")}</p>
+              <p>{isFramework ? describeFit(row.room, hasRequest) : row.causes.join("; ")}</p>
             </div>
             <Link page={page} className="button">
               Explain<span className="visually-hidden"> {name}</span>

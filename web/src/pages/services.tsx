@@ -38,16 +38,16 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "id",
     title: "Service",
-    width: 1.6,
+    width: 1.4,
     render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
   {
     field: "state",
     title: "State",
-    width: 1.5,
+    width: 1.7,
     render: ({ state, cause }) => <StateLabel name={cause ?? state} />,
   },
-  { field: "running", title: "Instances", width: 2.6, render: (row) => <InstanceGauge row={row} /> },
+  { field: "running", title: "Instances", width: 2.1, render: (row) => <InstanceGauge row={row} /> },
   {
     field: "runs",
     title: "Image or command",
@@ -59,7 +59,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "cpus",
     title: "CPUs",
     isNumber: true,
-    width: 0.6,
+    width: 0.75,
     isOptional: true,
     render: ({ cpus }) => formatNumber(cpus),
   },
@@ -67,7 +67,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "mem",
     title: "Memory",
     isNumber: true,
-    width: 0.8,
+    width: 0.95,
     isOptional: true,
     render: ({ mem }) => formatMemory(mem),
   },
@@ -75,7 +75,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "version",
     title: "Updated",
     isNumber: true,
-    width: 0.9,
+    width: 1.2,
     isOptional: true,
     render: ({ version }) => <time title={version}>{formatTimestamp(Date.parse(version))}</time>,
   },
@@ -262,7 +262,7 @@ function InstanceTable({ service }: { readonly service: Service }) {
                       <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
                     )}
                   </td>
-                  <td className="optional">{item.version === version ? "current" : "outdated"}</td>
+                  <td className="optional">{item.version === version ? "latest" : "earlier"}</td>
                   <td className="number">
                     <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
                   </td>
