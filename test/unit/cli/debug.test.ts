@@ -140,7 +140,7 @@ test.each([
   ["goto 99999999", "the log has entries"],
   ["show taks", "did you mean tasks?"],
   ["why nobody", "named 'nobody' at this point in time"],
-  ["bisect tasks >", "missing at its end"],
+  ["bisect tasks >", "expected expression after >"],
   ["step none", "must be a positive integer"],
 ])("rejects %s with a helpful message", async (line, words) => {
   const answer = await say(line).then(

@@ -38,7 +38,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "id",
     title: "Service",
-    width: 1.4,
+    width: 1.6,
     render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
   {
@@ -47,7 +47,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     width: 1.7,
     render: ({ state, cause }) => <StateLabel name={cause ?? state} />,
   },
-  { field: "running", title: "Instances", width: 2.1, render: (row) => <InstanceGauge row={row} /> },
+  { field: "running", title: "Instances", width: 1.8, render: (row) => <InstanceGauge row={row} /> },
   {
     field: "runs",
     title: "Image or command",
@@ -82,11 +82,14 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
 ];
 
 function InstanceGauge({ row: { wanted, running, unhealthy } }: { readonly row: ServiceRow }) {
-  const text = `${formatNumber(running)} running${unhealthy > 0 ? ` (${formatNumber(unhealthy)} unhealthy)` : ""}, ${formatNumber(wanted)} desired`;
+  const text = `${formatNumber(running)}/${formatNumber(wanted)} running`;
   return (
     <span className="gauge instances">
       <Meter label={text} parts={[running]} total={Math.max(wanted, running)} />
-      <span>{text}</span>
+      <span>
+        {text}
+        {unhealthy > 0 && <span className="unhealthy-count">{formatNumber(unhealthy)} unhealthy</span>}
+      </span>
     </span>
   );
 }
