@@ -24,7 +24,7 @@ export function addLooks(parent: Command): void {
     parent
       .command("ls")
       .description("list jobs with their next run and past results")
-      .argument("[word]", "list only jobs whose name contains this text")
+      .argument("[filter]", "list only jobs whose name contains this text")
       .action(watched(list)),
     settings,
   );

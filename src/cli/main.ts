@@ -1,14 +1,16 @@
-// The `tepui` command, its first moment: what has to be settled before anything is loaded that takes time.
+// Entry point of the `tepui` command. Does the work that must precede loading any slow module.
 import module from "node:module";
 import { relaunchMaster } from "../host/launcher.ts";
 import { refuseDebugger } from "../host/no-debugger.ts";
 import { packageVersion } from "../host/version.ts";
 
-/** By then a process that goes on for long has loaded what it needs. What V8 made of it is kept then: it may never end by itself. Milliseconds. */
+/**
+ * Delay before V8's compile cache is flushed. By then a daemon has loaded its modules, and it may never exit cleanly.
+ */
 const LOADED_MS = 5_000;
 
 async function main(words: readonly string[]): Promise<void> {
-  // Whoever reads our output has had enough, as in `tepui log cat … | head`.
+  // The reader closed the pipe, as in `tepui log cat … | head`.
   process.stdout.on("error", (error: NodeJS.ErrnoException) => process.exit(error.code === "EPIPE" ? 0 : 1));
   if (words.length === 1 && (words[0] === "--version" || words[0] === "-V")) {
     process.stdout.write(`${packageVersion()}\n`);

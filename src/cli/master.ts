@@ -1,4 +1,4 @@
-// `tepui master`: one master of a cluster.
+// `tepui master`: runs a master.
 import { Command } from "commander";
 import { readAllowedHosts } from "../contract/page-guard.ts";
 import { readDomain } from "../host/domain.ts";
@@ -29,70 +29,71 @@ import { apiTlsOf, signerSetting, type TlsSettings, tlsSettings } from "./tls-se
 const SECONDS_MAX = 10_000_000;
 
 const settings: readonly Setting[] = [
-  { flags: "--id <name>", description: "this master's name among the members", default: "m1" },
+  { flags: "--id <name>", description: "unique member id of this master", default: "m1" },
   {
     flags: "--member <name=raft,api>",
     description:
-      "a member of the cluster: its name, and the host:port at which the others reach its Raft port and its API; " +
-      "repeat for each, the same on every master (semicolons in one value also part them)",
+      "a member of the cluster: its id and the host:port of its Raft and API listeners, as the other members reach them; " +
+      "repeat the flag or separate members with semicolons, and use the same list on every master",
     default: ["m1=127.0.0.1:5052,127.0.0.1:5050"],
     defaultText: "m1=127.0.0.1:5052,127.0.0.1:5050",
     separator: ";",
   },
   {
     flags: "--cluster <name>",
-    description: "name of the cluster; members of others are refused",
+    description: "cluster name; masters with a different name are rejected",
     default: "tepui",
   },
   {
     flags: "--data-dir <path>",
-    description: "folder of the log; kept between starts",
+    description: "directory for the replicated log and snapshots; must persist across restarts",
     default: "tepui-master",
   },
   {
     flags: "--listen <host>",
-    description: "address on which API and Raft listen; 127.0.0.1 keeps them on this machine",
+    description: "bind address of the API and Raft listeners; 127.0.0.1 accepts only local connections",
     default: "127.0.0.1",
     parse: parseHost,
   },
   {
     flags: "--raft-cert <file>",
     description:
-      "certificate of this master for Raft's connections, PEM; its common name or one of its DNS names is the master's name",
+      "PEM certificate for Raft connections; its common name or one of its DNS names must be this master's id",
   },
-  { flags: "--raft-key <file>", description: "key of that certificate, PEM" },
+  { flags: "--raft-key <file>", description: "PEM private key for --raft-cert" },
   {
     flags: "--raft-ca <file>",
-    description: "certificate of the authority that signs the masters' certificates and nobody else's, PEM",
+    description:
+      "PEM certificate of the CA for Raft connections; this CA must sign only the masters' certificates",
   },
   {
     flags: "--insecure-raft",
     description:
-      "Raft without certificates also beyond this machine: whoever reaches the port can pass for a member",
+      "allow Raft without TLS on a non-loopback address; any host that can reach the port can then impersonate a member",
   },
   ...tlsSettings,
   signerSetting,
   {
     flags: "--store-key <file>",
     description:
-      "key by which secrets that frameworks keep in the cluster are encrypted, the same on every master: a text of at " +
-      "least 32 characters, such as of openssl rand -base64 32",
+      "file with the key that encrypts the secrets stored in the cluster; must be the same on every master and at " +
+      "least 32 characters long (generate one with openssl rand -base64 32)",
   },
   {
     flags: "--join",
     description:
-      "wait to be added to an existing cluster (tepui members add) instead of founding one; of --member only this " +
-      "master's own is used",
+      "wait to be added to an existing cluster (tepui members add) instead of bootstrapping a new one; only this " +
+      "master's own --member entry is used",
   },
   {
     flags: "--agent-reconnect-timeout <seconds>",
-    description: "an agent that has been away for so long is unreachable; seconds",
+    description: "time after which a disconnected agent is marked unreachable",
     default: 75,
     parse: wholeNumber(1, SECONDS_MAX),
   },
   {
     flags: "--framework-reconnect-timeout <seconds>",
-    description: "after a change of leader every framework has at least so long to come back; seconds",
+    description: "minimum time that frameworks have to resubscribe after a leader change",
     default: 600,
     parse: wholeNumber(1, SECONDS_MAX),
   },
@@ -101,35 +102,35 @@ const settings: readonly Setting[] = [
   {
     flags: "--require-agent-domain",
     description:
-      "agents without a domain are not admitted; without this they count as in the masters' region",
+      "reject agents without a fault domain; by default they count as being in the masters' region",
   },
   {
     flags: "--weights <role=weight>",
     description:
-      "weights of roles that the cluster begins with, such as dev=2.5,web=1; a weight that was ever set by the " +
-      "API wins over all of them",
+      "initial role weights, such as dev=2.5,web=1; all are ignored once any weight has been set through the " +
+      "API",
     separator: ",",
     file: "lines",
   },
   {
     flags: "--snapshot-interval <entries>",
-    description: "log entries between two snapshots; the same on every master",
+    description: "number of log entries between snapshots; must be the same on every master",
     default: 20_000,
     parse: wholeNumber(10, 100_000_000),
   },
   {
     flags: "--log-archive-bytes <bytes>",
     description:
-      "compressed log segments (and snapshots to replay them from) are kept up to this size; bytes, 0 keeps none",
+      "maximum size of the archive of compressed log segments and their snapshots; 0 disables the archive",
     default: 4 * 1024 ** 3,
-    defaultText: "4294967296, which is 4 GiB",
+    defaultText: "4294967296, or 4 GiB",
     parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
   },
   {
     flags: "--log-archive-age <seconds>",
-    description: "and for this long; seconds",
+    description: "maximum age of archived log segments",
     default: 365 * 86_400,
-    defaultText: "31536000, which is a year",
+    defaultText: "31536000, or one year",
     parse: wholeNumber(0, 1_000_000_000),
   },
   {
@@ -143,7 +144,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--allow-jsonp",
     description:
-      "answer ?jsonp= of Mesos' older endpoints: every page that is open in a browser can read them then",
+      "support ?jsonp= on Mesos' v0 endpoints; any website open in a user's browser can then read them",
   },
   ...logSettings,
   logFileSetting,
@@ -179,7 +180,7 @@ interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, NamesF
 }
 
 export function masterCommand(): Command {
-  const command = new Command("master").description("run one master of a cluster in the foreground");
+  const command = new Command("master").description("run a master in the foreground");
   return withSettings(command, settings).action(run);
 }
 

@@ -1,8 +1,8 @@
-// Members as flags and arguments name them, with their addresses in the one form in which they are recorded and compared.
+// Parses members and normalizes their addresses to the form in which they are stored and compared.
 import { addressText, DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
 import { asId, type MemberId } from "../kernel/ids.ts";
 
-/** @throws Error that names what is wrong, an id that is there twice among it */
+/** @throws Error if a member is malformed or an id is repeated */
 export function parseMembers(
   parts: readonly string[],
 ): readonly { id: MemberId; raftAddress: string; apiAddress: string }[] {
@@ -14,11 +14,11 @@ export function parseMembers(
     return { id: asId<MemberId>(name.trim()), ...contactOf(raft, api) };
   });
   const twice = members.find(({ id }, i) => members.findIndex((other) => other.id === id) < i);
-  if (twice !== undefined) throw new Error(`--member ${twice.id} is there twice`);
+  if (twice !== undefined) throw new Error(`--member ${twice.id} is given more than once`);
   return members;
 }
 
-/** The addresses of a member in their one form. @throws Error that names what is wrong */
+/** Normalizes a member's addresses. @throws Error if one is invalid */
 export function contactOf(
   raft: string,
   api: string,
@@ -27,7 +27,7 @@ export function contactOf(
     readAddress(raft, DEFAULT_PORTS.raft),
     readAddress(api, DEFAULT_PORTS.api),
   ];
-  if (!raftAddress.ok) throw new Error(`Raft's address ${raftAddress.error}`);
-  if (!apiAddress.ok) throw new Error(`the API's address ${apiAddress.error}`);
+  if (!raftAddress.ok) throw new Error(`Raft address ${raftAddress.error}`);
+  if (!apiAddress.ok) throw new Error(`API address ${apiAddress.error}`);
   return { raftAddress: addressText(raftAddress.value), apiAddress: addressText(apiAddress.value) };
 }

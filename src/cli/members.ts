@@ -1,4 +1,4 @@
-// `tepui members`: who belongs to the group of masters, and its changes one member at a time.
+// `tepui members`: lists the masters and changes the membership, one member at a time.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../contract/cluster-request.ts";
@@ -19,17 +19,17 @@ import { print, printJson } from "./terminal.ts";
 import { watched, watchSetting } from "./watch.ts";
 
 const TIMEOUT_SECONDS = 600;
-/** The list alone does not wait long for a leader. */
+/** Listing the members uses a shorter timeout than changing them. */
 const LIST_TIMEOUT_SECONDS = 10;
 const POLL_MS = 250;
 
 const settings: readonly Setting[] = [
   mastersSetting,
-  { flags: "--json", description: "the members afterwards as one JSON object" },
+  { flags: "--json", description: "print the resulting membership as JSON" },
   {
     flags: "--timeout <seconds>",
     description:
-      "give up waiting (for a leader, for another change, for a learner to catch up) after so long",
+      "maximum time to wait for a leader, for another membership change, or for a learner to catch up",
     default: TIMEOUT_SECONDS,
     parse: wholeNumber(1, 1_000_000),
   },
@@ -46,11 +46,11 @@ interface AddFlags extends Flags {
 }
 
 export function membersCommand(): Command {
-  const command = new Command("members").description("show and change the group of masters");
+  const command = new Command("members").description("list, add and remove masters");
   withSettings(
     command
       .command("list")
-      .description("who belongs to the group, who leads, and how far each is")
+      .description("list the masters with their Raft role and replication progress")
       .action(watched(list)),
     [watchSetting, ...settings],
   );
@@ -58,19 +58,22 @@ export function membersCommand(): Command {
     command
       .command("add")
       .description(
-        "add a master as a learner: it receives the log and does not vote until it is promoted\n" +
+        "add a master as a learner, which replicates the log but does not vote until it is promoted\n" +
           "(start it with: tepui master --join --id ID --member ID=RAFT,API)",
       )
-      .argument("<id>", "its name; never the name of a master whose data was lost")
-      .argument("<raft>", "host:port at which the others reach its Raft port")
+      .argument("<id>", "id of the new master; never reuse the id of a master whose data was lost")
+      .argument("<raft>", "host:port at which the other members reach its Raft listener")
       .argument("<api>", "host:port of its API")
       .action(add),
-    [...settings, { flags: "--promote", description: "wait until it has caught up, then let it vote" }],
+    [
+      ...settings,
+      { flags: "--promote", description: "wait until the learner has caught up, then promote it to a voter" },
+    ],
   );
   withSettings(
     command
       .command("promote")
-      .description("let a learner vote; waits until it has caught up")
+      .description("wait until a learner has caught up, then promote it to a voter")
       .argument("<id>")
       .action(promote),
     settings,
@@ -78,7 +81,7 @@ export function membersCommand(): Command {
   withSettings(
     command
       .command("remove")
-      .description("remove a master, the leader too; its process is to be stopped afterwards")
+      .description("remove a master, which may be the leader; stop its process afterward")
       .argument("<id>")
       .action(remove),
     settings,
@@ -86,7 +89,7 @@ export function membersCommand(): Command {
   withSettings(
     command
       .command("transfer")
-      .description("hand leadership to a voter, or to the one that is furthest")
+      .description("transfer leadership to the given voter, or to the most up-to-date one")
       .argument("[id]")
       .action(transfer),
     settings,
@@ -102,11 +105,11 @@ async function list(flags: Flags): Promise<void> {
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
   const { raftAddress, apiAddress } = contactOf(raft, api);
   await carryOut({ kind: "add-learner", id, raftAddress, apiAddress }, flags);
-  say(flags, `${id} is a learner. If it does not run yet, start it with an empty data directory:`);
+  say(flags, `Added ${id} as a learner. If it is not running yet, start it with an empty data directory:`);
   say(flags, `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`);
   if (flags.promote === true) await promote(id, flags);
   else {
-    say(flags, `and let it vote when it has caught up: tepui members promote ${id}`, "");
+    say(flags, `Then promote it to a voter: tepui members promote ${id}`, "");
     await list(flags);
   }
 }
@@ -123,19 +126,19 @@ async function promote(id: string, flags: Flags): Promise<void> {
       const view = await fetchMembers(patience);
       const member = view.members.find((each) => each.id === id);
       if (performance.now() > patience.deadlineMs) throw new Error(notCaughtUp(id, member));
-      bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries at ${id}`);
+      bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries replicated to ${id}`);
       await sleep(POLL_MS);
     }
   } finally {
     bar.end();
   }
-  say(flags, `${id} votes.`, "");
+  say(flags, `Promoted ${id} to a voter.`, "");
   await list(flags);
 }
 
 async function remove(id: string, flags: Flags): Promise<void> {
   await carryOut({ kind: "remove", id }, flags);
-  say(flags, `${id} is no member any more. Stop its process; its data directory is of no use.`, "");
+  say(flags, `Removed ${id} from the cluster. Stop its process; its data directory is no longer needed.`, "");
   await list(flags);
 }
 
@@ -144,7 +147,7 @@ async function transfer(id: string | undefined, flags: Flags): Promise<void> {
   await list(flags);
 }
 
-/** @throws Error that says why not, and what to do */
+/** @throws Error with the reason for a rejection and how to resolve it */
 async function carryOut(wanted: MembershipChange, flags: Flags): Promise<void> {
   const outcome = await changeMembers(wanted, patienceOf(flags));
   if (outcome.kind === "refused") throw new Error(explained(wanted, outcome.reason));
@@ -159,30 +162,30 @@ function explained(wanted: MembershipChange, reason: string): string {
   switch (reason) {
     case "already-member":
       return wanted.kind === "promote"
-        ? `${id} votes already`
-        : `${id} is a member already; a machine that replaces another needs a name of its own`;
+        ? `${id} is already a voter`
+        : `${id} is already a member; a replacement master needs a new id`;
     case "unknown-member":
-      return `${id} is no member; see tepui members list`;
+      return `${id} is not a member; see tepui members list`;
     case "not-voter":
-      return `${id} is a learner; let it vote first: tepui members promote ${id}`;
+      return `${id} is a learner; promote it first: tepui members promote ${id}`;
     case "last-voter":
       return wanted.kind === "transfer"
         ? "there is no other voter"
         : `${id} is the only voter; add and promote another first`;
     case "too-many":
-      return "the group has as many members as it can have; remove one first";
+      return "the cluster has the maximum number of members; remove one first";
     case "transfer-failed":
-      return `${id} did not take over in time: is it up, and has it caught up? See tepui members list`;
+      return `leadership transfer to ${id} timed out; check with tepui members list that it is running and has caught up`;
     default:
-      return `refused: ${reason}`;
+      return `rejected: ${reason}`;
   }
 }
 
 function notCaughtUp(id: string, member: Member | undefined): string {
   const match = member?.progress?.match ?? 0;
   return match === 0
-    ? `nothing of the log has arrived at ${id} in time: does it run (tepui master --join --id ${id} …), and is ${member?.raftAddress ?? "its Raft address"} the address at which the others reach it?`
-    : `${id} has not caught up in time; say it again to go on waiting`;
+    ? `timed out before any log entries reached ${id}; check that it is running (tepui master --join --id ${id} …) and that the other members can reach ${member?.raftAddress ?? "its Raft address"}`
+    : `timed out waiting for ${id} to catch up; run the command again to keep waiting`;
 }
 
 async function show(view: MembersView, flags: Flags): Promise<void> {
@@ -204,19 +207,19 @@ async function show(view: MembersView, flags: Flags): Promise<void> {
   print(table(["ID", "RAFT", "API", "ROLE", "ENTRIES", "STATE"], rows));
 }
 
-/** As a browser takes it, where the cluster speaks HTTPS. */
+/** Adds the scheme if the cluster uses HTTPS, so that the address works in a browser. */
 function shownApi(address: string): string {
   return trustFromEnvironment() === null ? address : `https://${address}`;
 }
 
-/** Itself, not another one that has its address by now. */
+/** Checks the id too, because another master may have taken over the address. */
 async function answers({ id, apiAddress }: Member): Promise<boolean> {
   return (await fetchMemberStatus(apiAddress))?.self === id;
 }
 
-/** What the leader last heard of a member says nothing of whether it still runs. */
+/** The leader's last known progress does not show whether the member is still running. */
 function stateOf({ progress }: Member, isAnswering: boolean): string {
-  if (!isAnswering) return "does not answer";
+  if (!isAnswering) return "not responding";
   return progress?.healing === true ? "healing" : (progress?.state ?? "");
 }
 

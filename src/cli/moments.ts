@@ -1,23 +1,23 @@
-// Moments of a log as people say them: an index, a time of day, a date, or how long ago.
+// Parses log positions: an index, a time of day, a date, or a relative time.
 import { InvalidArgumentError } from "commander";
 import { contentOf, effectiveEntries } from "../host/log-folder.ts";
 import { spanOf } from "../kernel/spans.ts";
 
 export type Moment =
-  /** An entry of the log. */
+  /** A log index. */
   | { readonly kind: "index"; readonly index: number }
-  /** Milliseconds since the epoch, by the clock on the wall. */
+  /** Wall-clock time in milliseconds since the epoch. */
   | { readonly kind: "time"; readonly ms: number; readonly isOfDay: boolean };
 
-/** For the help of a flag that takes one. */
+/** The accepted formats, for help texts. */
 export const MOMENT_FORMS =
-  "an index, 14:05, 2026-12-21T14:05, or 10m for ten minutes ago; times without a zone are this machine's";
+  "a log index, 14:05, 2026-12-21T14:05, or 10m for ten minutes ago; times without a zone are local";
 
 const DAY_MS = 86_400_000;
-/** Greater numbers are milliseconds since the epoch, as the JSON of events has them: no log has so many entries. */
+/** Larger numbers are read as milliseconds since the epoch, as in the events' JSON. No log has that many entries. */
 const INDEX_MAX = 1e12;
 
-/** @throws InvalidArgumentError that says what can be given */
+/** @throws InvalidArgumentError that lists the accepted formats */
 export function parseMoment(text: string): Moment {
   return momentOf(text.trim(), Date.now());
 }
@@ -39,7 +39,7 @@ export function momentOf(text: string, now: number): Moment {
   throw new InvalidArgumentError(`It must be ${MOMENT_FORMS}.`);
 }
 
-/** Of today, or of yesterday if it has not been yet. */
+/** The most recent occurrence of a time of day: today, or else yesterday. */
 function lastTimeOfDay(time: string, now: number): number | null {
   const today = new Date(now);
   const local = [today.getFullYear(), today.getMonth() + 1, today.getDate()].map(twoDigits).join("-");
@@ -56,19 +56,19 @@ const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?)(Z|[+-]\
 
 function dateOf(text: string): number | null {
   const [, date, time = "00:00", zone = ""] = DATE.exec(text) ?? [];
-  // A day that its month does not have would be taken for one of the next.
+  // Date would roll a nonexistent day, such as February 30, over into the next month.
   if (date === undefined || new Date(`${date}T00:00Z`).getUTCDate() !== Number(date.slice(8))) return null;
   const ms = Date.parse(`${date}T${time.replace(",", ".")}${zone.toUpperCase()}`);
   return Number.isNaN(ms) ? null : ms;
 }
 
-/** The later end of a stretch that begins there: a time of day is the first after the beginning. */
+/** If a range ends at a time of day, picks the first occurrence after the start of the range. */
 function endAfter(from: Moment | undefined, to: Moment): Moment {
   if (from?.kind !== "time" || to.kind !== "time" || !to.isOfDay || to.ms >= from.ms) return to;
   return { ...to, ms: to.ms + DAY_MS };
 }
 
-/** Indexes of the first and the last entry of a stretch; what is left out is the log's own end. */
+/** Returns the first and last index of a range. An omitted bound is the start or end of the log. */
 export async function stretchOf(
   dataDirectory: string,
   from: Moment | undefined,
@@ -86,8 +86,9 @@ async function firstIndexFrom(dataDirectory: string, moment: Moment): Promise<nu
 }
 
 /**
- * Index of the last entry that was written by then; 0 if none was. All are looked at, for a clock that was corrected says
- * some times twice. @throws Error if there is no log
+ * Returns the index of the last entry written at or before the position, or 0. Scans all entries, because the wall
+ * clock may have been set back.
+ * @throws Error if there is no log
  */
 export async function lastIndexBy(dataDirectory: string, moment: Moment): Promise<number> {
   if (moment.kind === "index") return moment.index;

@@ -1,4 +1,4 @@
-// Settings of `tepui master` for the names by which tasks are found.
+// DNS settings of `tepui master`.
 import { InvalidArgumentError } from "commander";
 import type { NamesConfig } from "../host/names.ts";
 import { type Address, addressText, ipVersionOf, readAddress } from "../kernel/address.ts";
@@ -8,47 +8,47 @@ import { type Setting, wholeNumber } from "./settings.ts";
 const DNS_PORT = 53;
 const TTL_SECONDS_MAX = 86_400;
 const NOBODY = "none";
-/** Not 0: agents are told of it. */
+/** Port 0 is not allowed, because the port is announced to agents. */
 const parseKnownPort = wholeNumber(1, 65_535);
 
 export const namesSettings: readonly Setting[] = [
   {
     flags: "--dns-port <port>",
     description:
-      "answer DNS for the names of tasks, such as web.marathon.mesos, on this port; 53 is where others look by themselves",
-    defaultText: "no DNS",
+      "serve DNS for task names, such as web.marathon.mesos, on this port; most resolvers only use port 53",
+    defaultText: "disabled",
     parse: parseKnownPort,
   },
   {
     flags: "--dns-http-port <port>",
-    description: "port for the same as JSON, by Mesos-DNS' HTTP API; there it is 8123",
+    description: "serve the Mesos-DNS HTTP API on this port; Mesos-DNS uses 8123",
     defaultText: "none",
     parse: parseKnownPort,
   },
   {
     flags: "--dns-domain <name>",
-    description: "what the names of tasks end with",
+    description: "DNS domain of task names",
     default: "mesos",
     parse: domainOf,
   },
   {
     flags: "--dns-ttl <seconds>",
-    description: "how long others may keep an answer; seconds",
+    description: "TTL of DNS records",
     default: 5,
     parse: wholeNumber(0, TTL_SECONDS_MAX),
   },
   {
     flags: "--dns-forwarders <addresses>",
-    description: "who is asked for all other names, with commas between several; none: they are refused",
-    defaultText: "the servers that this machine asks",
+    description: 'comma-separated upstream DNS servers for all other names; "none" refuses those queries',
+    defaultText: "this machine's name servers",
     separator: ",",
     parse: forwarderOf,
   },
   {
     flags: "--dns-ip-sources <sources>",
     description:
-      "where the address of a task is looked for, in this order: netinfo is its own, host its agent's, mesos and docker " +
-      "are what executors of old said",
+      "sources of a task's IP address, in order of preference: netinfo (the container's address), host (the agent's address), " +
+      "mesos and docker (labels set by legacy executors)",
     default: ["netinfo", "host"],
     defaultText: "netinfo,host",
     separator: ",",
@@ -65,11 +65,11 @@ export interface NamesFlags {
   readonly dnsIpSources: readonly IpSource[];
 }
 
-/** Null for no DNS. @throws Error */
+/** Returns null if DNS is disabled. @throws Error */
 export function namesOf(flags: NamesFlags): NamesConfig | null {
   const { dnsPort: port, dnsForwarders: forwarders } = flags;
   if (port === undefined && flags.dnsHttpPort !== undefined)
-    throw new Error("--dns-http-port goes with --dns-port");
+    throw new Error("--dns-http-port requires --dns-port");
   if (port === undefined) return null;
   return {
     port,
@@ -99,11 +99,11 @@ function forwarderOf(text: string): string {
   if (text.toLowerCase() === NOBODY) return NOBODY;
   const address = readAddress(text, DNS_PORT);
   if (address.ok && ipVersionOf(address.value.host) !== null) return addressText(address.value);
-  throw new InvalidArgumentError(`"${text}" is no address in figures, such as 10.0.0.2 or 10.0.0.2:53.`);
+  throw new InvalidArgumentError(`"${text}" is not an IP address, such as 10.0.0.2 or 10.0.0.2:53.`);
 }
 
 function sourceOf(text: string): IpSource {
   const source = IP_SOURCES.find((each) => each === text.toLowerCase());
   if (source !== undefined) return source;
-  throw new InvalidArgumentError(`"${text}" is none of ${IP_SOURCES.join(", ")}.`);
+  throw new InvalidArgumentError(`"${text}" is not one of ${IP_SOURCES.join(", ")}.`);
 }

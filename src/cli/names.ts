@@ -1,4 +1,4 @@
-// `tepui names`: by which names tasks are found, for people and for machines without dig.
+// `tepui dns`: lists and resolves the DNS names of tasks, without needing dig.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { addressText, readAddress } from "../kernel/address.ts";
@@ -11,7 +11,7 @@ import { type Line, print, printJson } from "./terminal.ts";
 import { watched, watchSetting } from "./watch.ts";
 
 const ANSWER_TIMEOUT_MS = 30_000;
-/** In a line of the table. */
+/** Per table row. */
 const PLACES_SHOWN_MAX = 4;
 
 interface ListedRecord {
@@ -20,7 +20,7 @@ interface ListedRecord {
   readonly rtype: "A" | "AAAA" | "SRV";
 }
 
-/** Of `/v1/enumerate`. */
+/** The response of `/v1/enumerate`. */
 interface ListedNames {
   readonly frameworks: readonly {
     readonly tasks: readonly { readonly records: readonly ListedRecord[] }[];
@@ -29,25 +29,25 @@ interface ListedNames {
 
 export interface NameRow {
   readonly name: string;
-  /** Addresses, with a port for each that is open there. */
+  /** IP addresses, or one `address:port` for each port. */
   readonly places: readonly string[];
 }
 
 export function namesCommand(): Command {
-  const command = new Command("dns").description("show by which names tasks are found (DNS)");
+  const command = new Command("dns").description("list and resolve the DNS names of tasks");
   withSettings(
     command
       .command("ls")
-      .description("the names of all tasks, and where they lead")
-      .argument("[word...]", "only names with one of these in them")
+      .description("list the DNS names of all tasks and their addresses")
+      .argument("[filter...]", "show only names that contain one of these terms")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
     command
       .command("lookup")
-      .description("where a name leads; ends with code 1 if nowhere")
-      .argument("<name>", "such as web.marathon.mesos or _web._tcp.marathon.mesos; it may lack the domain")
+      .description("resolve a name; exits with code 1 if it has no records")
+      .argument("<name>", "such as web.marathon.mesos or _web._tcp.marathon.mesos; the domain is optional")
       .action(look),
     operatorSettings,
   );
@@ -60,10 +60,10 @@ async function list(words: readonly string[], flags: OperatorFlags): Promise<voi
   const wanted = words.map((word) => word.toLowerCase());
   const shown = rows.filter(({ name }) => wanted.length === 0 || wanted.some((word) => name.includes(word)));
   if (flags.json === true) printJson(shown);
-  else print(shown.length === 0 ? "No running task has such a name." : namesTable(shown));
+  else print(shown.length === 0 ? "No matching DNS names." : namesTable(shown));
 }
 
-/** One for all instances of a task; an unhealthy one is there by its own. */
+/** One row for all instances of a task. An unhealthy instance is listed under its per-task name. */
 export function namesIn({ frameworks }: ListedNames): readonly NameRow[] {
   const places = new Map<string, Set<string>>();
   for (const { records } of frameworks.flatMap(({ tasks }) => tasks)) {
@@ -83,7 +83,7 @@ export function namesIn({ frameworks }: ListedNames): readonly NameRow[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** `web.marathon.mesos.` has those of `_web._tcp.marathon.mesos.`. */
+/** The ports of `web.marathon.mesos.` are in the SRV records of `_web._tcp.marathon.mesos.`. */
 function portsOf(name: string, records: readonly ListedRecord[]): readonly number[] {
   const [label = "", ...rest] = name.split(".");
   const services = ["tcp", "udp"].map((protocol) => [`_${label}`, `_${protocol}`, ...rest].join("."));
@@ -97,7 +97,7 @@ function portIn(place: string): number {
 
 export function namesTable(rows: readonly NameRow[]): readonly Line[] {
   return table(
-    ["NAME", "LEADS TO"],
+    ["NAME", "ADDRESSES"],
     rows.map(({ name, places }) => {
       const more = places.length - PLACES_SHOWN_MAX;
       return [name, `${places.slice(0, PLACES_SHOWN_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`];
@@ -121,10 +121,10 @@ async function look(asked: string, flags: OperatorFlags): Promise<void> {
   const places = [...addresses, ...ports].filter((place) => place !== "");
   if (places.length === 0) process.exitCode = EXIT.failed;
   if (flags.json === true) printJson({ name, places });
-  else print(places.length === 0 ? `${name} leads nowhere; tepui names ls shows what does` : places);
+  else print(places.length === 0 ? `${name} has no records; run tepui dns ls to list the names` : places);
 }
 
-/** @returns what asks the leader's names, at the address that it has now */
+/** Returns a function that queries the current leader's DNS HTTP API. */
 async function namesClient(flags: OperatorFlags): Promise<(path: string) => Promise<unknown>> {
   const patience = clusterTarget(flags);
   const { flags: settings } = (await queryLeader("/flags", patience)) as {
@@ -133,16 +133,16 @@ async function namesClient(flags: OperatorFlags): Promise<(path: string) => Prom
   const port = Number(settings.dns_http_port);
   const leader = readAddress(await findLeader(patience), null);
   if (!Number.isInteger(port) || !leader.ok)
-    throw new Error("the leading master has no --dns-http-port, by which names could be listed");
+    throw new Error("this command requires the leading master to run with --dns-http-port");
   const base = `http://${addressText({ host: leader.value.host, port })}/v1`;
   return (path) => answerAt(`${base}/${path}`);
 }
 
-/** Without our credentials: it asks for none, and speaks plain HTTP. */
+/** Sends no credentials: the DNS API is unauthenticated and uses plain HTTP. */
 async function answerAt(url: string): Promise<unknown> {
   const response = await request(url, { isPlain: true, timeoutMs: ANSWER_TIMEOUT_MS }).catch(
     (error: unknown) => {
-      throw new Error(`nobody answers at ${url}; the master's log says why (names.port-taken)`, {
+      throw new Error(`no response from ${url}; look for names.port-taken in the master's log`, {
         cause: error,
       });
     },

@@ -1,4 +1,4 @@
-// Settings of `tepui agent` for containers with a network of their own; the names are Mesos' where it has them.
+// Container networking settings of `tepui agent`. The names match Mesos' flags where those exist.
 import { InvalidArgumentError } from "commander";
 import {
   DEFAULT_CONFIGURATIONS,
@@ -15,24 +15,25 @@ import { checked, type Setting } from "./settings.ts";
 export const networkSettings: readonly Setting[] = [
   {
     flags: "--network-cni-config-dir <path>",
-    description: "folder with the CNI networks that containers may join, read anew at each launch",
+    description: "directory of CNI network configurations; reloaded at each launch",
     default: DEFAULT_CONFIGURATIONS,
   },
   {
     flags: "--network-cni-plugins-dir <path>",
-    description: "folder with CNI's plugins, or several with colons between them",
+    description: "colon-separated directories of CNI plugins",
     default: DEFAULT_PLUGINS.join(":"),
   },
   {
     flags: "--bridge-subnet <subnet>",
     description: "IPv4 subnet of the bridge for containers with published ports, such as 10.209.0.0/16",
-    defaultText: "one that this machine has no route to",
+    defaultText: "a subnet that this machine has no route to",
     parse: subnetOf,
   },
   {
     flags: "--default-container-dns <json>",
-    description: "name servers of containers with a network of their own, as Mesos' flag has them",
-    defaultText: "the machine's",
+    description:
+      "DNS settings for containers with their own network, in the format of Mesos' --default_container_dns",
+    defaultText: "this machine's DNS settings",
     file: "json",
     parse: (text) => checked(text, parseDefaultDns),
   },

@@ -1,4 +1,4 @@
-// Flags of a master about what is offered to whom, in the words and forms of Mesos' flags.
+// Allocation and offer settings of `tepui master`. Names and formats follow Mesos' flags.
 import { InvalidArgumentError } from "commander";
 import { type Minimum, parse, type RegexLimits, type Sorter } from "../allocator/index.ts";
 import { parseListedRoles } from "../host/listed-roles.ts";
@@ -26,27 +26,27 @@ export interface OfferFlags {
 export const offerSettings: readonly Setting[] = [
   {
     flags: "--offer-timeout <seconds>",
-    description: "offers not answered by then are rescinded; seconds, 0 for never",
+    description: "rescind offers that are not accepted or declined within this time; 0 disables the timeout",
     default: 0,
     parse: wholeNumber(0, SECONDS_MAX),
   },
   {
     flags: "--allocation-interval <seconds>",
     description:
-      "from one round of offers to the next that nothing asks for; a declined offer is kept back at least so long; seconds",
+      "interval between periodic allocation rounds, and the minimum time for which a declined offer is filtered",
     default: 1,
     parse: (text) => checkedInterval(positiveNumber(text)),
   },
   {
     flags: "--optimistic-offers-after <seconds>",
     description:
-      "a framework that has had no offer for so long is shown what others hold without using it, and an offer held so long is shown to others; the first ACCEPT wins; seconds, 0 for at once",
+      "offer resources that other frameworks hold unused to a framework that has had no offer for this long, and also offer to others any offer held this long; the first ACCEPT wins; 0 means immediately",
     defaultText: "never",
     parse: checkedPatience,
   },
   {
     flags: "--min-allocatable-resources <text>",
-    description: 'an offer holds all of one of these; "|" between alternatives, "" for no minimum',
+    description: 'minimum resources in an offer; separate alternatives with "|", or use "" for no minimum',
     default: "cpus:0.01|mem:32",
     joint: "|",
     file: "lines",
@@ -54,7 +54,7 @@ export const offerSettings: readonly Setting[] = [
   },
   {
     flags: "--fair-sharing-excluded-resource-names <names>",
-    description: "resources that do not count in dominant shares; separated by commas",
+    description: "comma-separated resources to exclude from dominant share calculations",
     defaultText: "none",
     joint: ",",
     file: "lines",
@@ -62,12 +62,12 @@ export const offerSettings: readonly Setting[] = [
   {
     flags: "--whitelist <path>",
     description:
-      "only agents of the hosts in this file, a name a line, are offered; it is read every 5 seconds",
+      "file of hostnames, one per line; only agents on these hosts are offered; reloaded every 5 seconds",
     defaultText: "all agents",
   },
   {
     flags: "--roles <names>",
-    description: 'roles that frameworks may be in, beside "*"; separated by commas',
+    description: 'comma-separated roles that frameworks may use, in addition to "*"',
     defaultText: "all roles",
     joint: ",",
     file: "lines",
@@ -75,42 +75,42 @@ export const offerSettings: readonly Setting[] = [
   },
   {
     flags: "--role-sorter <name>",
-    description: "which role is next: drf, or random by weight",
+    description: "policy for allocating between roles: drf or random (weighted)",
     default: "drf",
     parse: parseSorter,
   },
   {
     flags: "--framework-sorter <name>",
-    description: "which framework of a role is next: drf or random",
+    description: "policy for allocating between the frameworks of a role: drf or random",
     default: "drf",
     parse: parseSorter,
   },
   {
     flags: "--filter-gpu-resources <boolean>",
-    description: "agents with GPUs are offered to frameworks with the GPU_RESOURCES capability only",
+    description: "offer agents with GPUs only to frameworks with the GPU_RESOURCES capability",
     choices: ["true", "false"],
     default: "true",
   },
   {
     flags: "--offer-constraints-re2-max-mem <size>",
-    description: "memory for one regular expression in offer constraints",
+    description: "memory limit for each regular expression in offer constraints",
     default: "4KB",
     parse: (text) => checked(text, parseBytes),
   },
   {
     flags: "--offer-constraints-re2-max-program-size <number>",
-    description: "instructions of one regular expression in offer constraints",
+    description: "maximum program size of each regular expression in offer constraints",
     default: 100,
     parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
   },
 ];
 
-/** What a master's flags say; the whitelist is its file's. */
+/** Builds the policy from a master's flags. The whitelist is loaded separately from its file. */
 export function policyOfFlags(flags: OfferFlags): Policy {
   return policyOf(settingsGiven(flags));
 }
 
-/** The settings of the flags that are there; the whitelist is its file's. */
+/** Returns the policy fields for the flags that are set, except the whitelist. */
 export function settingsGiven(flags: Partial<OfferFlags>): Partial<Policy> {
   const settings: { [Name in keyof Policy]: Policy[Name] | undefined } = {
     minimum: ifGiven(flags.minAllocatableResources, parseMinimum),
@@ -148,7 +148,7 @@ function checkedPatience(text: string): number {
   throw new InvalidArgumentError(`It must be from 0 to ${SECONDS_MAX}.`);
 }
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 function parseRoles(text: string): ReadonlySet<string> {
   try {
     return parseListedRoles(text);
@@ -173,7 +173,7 @@ function regexLimits(flags: Partial<OfferFlags>): RegexLimits | undefined {
   };
 }
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 export function parseMinimum(text: string): Minimum {
   return text
     .split("|")
@@ -189,7 +189,7 @@ export function parseMinimum(text: string): Minimum {
     });
 }
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 export function parseBytes(text: string): number {
   const match = /^(\d{1,9})\s*(B|KB|MB|GB)$/.exec(text.trim().toUpperCase());
   if (match === null) throw new InvalidArgumentError("It must be of the form 4KB.");

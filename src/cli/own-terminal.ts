@@ -1,10 +1,10 @@
-// The terminal that a command was started in, while what runs elsewhere has it.
+// Manages the local terminal while it is connected to a remote process.
 import type { TerminalWindow } from "./session.ts";
 
 export interface OwnTerminal {
-  /** Each key goes on as it is pressed, Ctrl-C too. */
+  /** Raw mode forwards each key immediately, including Ctrl-C. */
   readonly isRaw: boolean;
-  /** Told of each new size. */
+  /** Called when the window size changes. */
   resize(window: TerminalWindow): void;
 }
 
@@ -25,13 +25,13 @@ export async function inOwnTerminal<Value>(
   }
 }
 
-/** That of terminals before they had windows, where there is none. */
+/** Defaults to 80x24 if the stream is not a terminal. */
 export function windowOf({ rows = 24, columns = 80 }: NodeJS.WriteStream): TerminalWindow {
   return { rows, columns };
 }
 
-/** For -i and -t together. */
+/** Required when -i and -t are both set. */
 export function assertTerminal(): void {
   if (process.stdin.isTTY) return;
-  throw new Error("-t needs a terminal: what comes from elsewhere is piped in with -i alone");
+  throw new Error("-t requires standard input to be a terminal; use -i alone for piped input");
 }

@@ -1,4 +1,4 @@
-// The example job of `tepui up`: π on the cluster, with the leading master killed halfway, and what happened when.
+// The example job of `tepui up`: estimates π on the cluster, kills the leading master halfway, and prints a timeline.
 
 import { computePi, type PiResult } from "../frameworks/examples/pi.ts";
 import { Framework } from "../frameworks/sdk/index.ts";
@@ -10,12 +10,11 @@ import { print } from "./terminal.ts";
 import { createTimeline, type Timeline } from "./timeline.ts";
 
 const TASKS = 40;
-/** About a second of work: the awk of Debian is some ten times as fast as that of busybox, which containers have. */
+/** About one second of work. Debian's awk is about ten times as fast as the BusyBox awk in the containers. */
 const POINTS_PER_TASK = { process: 2_000_000, image: 250_000 };
 const TASK_CPUS = 0.5;
 const TASK_MEM = 32;
 const POLL_MS = 10;
-/** Nobody elected by then means that something is wrong. Milliseconds. */
 const ELECTION_PATIENCE_MS = 60_000;
 
 export interface PiJobOptions {
@@ -26,7 +25,7 @@ export interface PiJobOptions {
   readonly onFirstLaunch: () => void;
 }
 
-/** Runs the job and prints its course and result. @throws Error if a task was lost or failed */
+/** Runs the job and prints its progress and result. @throws Error if a task was lost or failed */
 export async function runPiJob(options: PiJobOptions): Promise<void> {
   const { cluster } = options;
   const timeline = createTimeline(() => performance.now());
@@ -35,7 +34,7 @@ export async function runPiJob(options: PiJobOptions): Promise<void> {
   timeline.note("elected", `${leader.id} elected in term ${leader.term}`);
   print([
     `Leader: ${leader.id}, http://${leader.api}`,
-    `Pages:  ${pagesOf(masters, leader.api)}`,
+    `Web UI: ${pagesOf(masters, leader.api)}`,
     "",
     `Computing π in ${TASKS} tasks of ${pointsPerTask(options).toLocaleString("en")} points …`,
   ]);
@@ -68,7 +67,10 @@ function watchedFramework(masters: readonly string[], timeline: Timeline): Frame
   return framework;
 }
 
-/** To be called in the turn in which the job begins: offers that come before are declined as long as nobody listens. */
+/**
+ * Must be called in the same event-loop tick that starts the job, because offers are declined while there is no
+ * listener.
+ */
 function noteOffers(framework: Framework, timeline: Timeline): void {
   let again = false;
   framework.on("subscribed", () => {
@@ -114,9 +116,12 @@ async function computeWithProgress(
 }
 
 interface Killer {
-  /** Kills the leading master, once; says so in words. Does nothing where no majority would be left. */
+  /**
+   * Kills the leading master and returns a note for the progress bar. Does nothing if the cluster would lose its
+   * quorum.
+   */
   kill(): string;
-  /** Resolves when a new leader is there and the killed master is back. */
+  /** Resolves when a new leader is elected and the killed master has been restarted. */
   done(): Promise<void>;
 }
 
@@ -126,7 +131,7 @@ function killer(cluster: LocalCluster, timeline: Timeline): Killer {
     kill() {
       if (cluster.masters.length < 3) return "";
       work = killLeader(cluster, timeline);
-      // It is awaited only after the job; until then a failure must not count as unhandled.
+      // The promise is awaited only after the job. Until then, a failure must not count as an unhandled rejection.
       work.catch(() => undefined);
       return "— leading master killed";
     },
@@ -141,7 +146,7 @@ async function killLeader(cluster: LocalCluster, timeline: Timeline): Promise<vo
   timeline.note("killed", `leading master ${victim.name} (pid ${victim.pid()}) killed with SIGKILL`);
   await victim.end("SIGKILL");
   const next = await waitForLeader(othersOf(cluster, victim), old.id);
-  timeline.note("reelected", `${next.id} leads in term ${next.term}`);
+  timeline.note("reelected", `new leader ${next.id} elected in term ${next.term}`);
   victim.start();
 }
 
@@ -155,13 +160,14 @@ export interface Leader {
   readonly api: string;
 }
 
-/** @throws Error when nobody leads in ELECTION_PATIENCE_MS */
+/** @throws Error if no leader is elected within ELECTION_TIMEOUT_MS */
 export async function waitForLeader(masters: readonly string[], not?: string): Promise<Leader> {
   const deadline = performance.now() + ELECTION_PATIENCE_MS;
   for (;;) {
     const leader = await leaderNow(masters);
     if (leader !== null && leader.id !== not) return leader;
-    if (performance.now() > deadline) throw new Error("the masters elected no leader; see their logs");
+    if (performance.now() > deadline)
+      throw new Error("timed out waiting for the masters to elect a leader; see their logs");
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
@@ -172,7 +178,7 @@ async function leaderNow(masters: readonly string[]): Promise<Leader | null> {
       const status = await fetchAnyStatus([master]);
       if (status.ready) return { id: status.self, term: status.term, api: leaderApi(status) ?? master };
     } catch {
-      // Not up yet, or the one that was killed.
+      // The master is still starting or was killed.
     }
   }
   return null;

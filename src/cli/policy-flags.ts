@@ -1,4 +1,4 @@
-// The masters' flags about offers as `tepui whatif` takes them: what is given holds instead of what was recorded.
+// The master's offer flags as options of `tepui whatif`, where they override the recorded settings.
 import { readHosts } from "../host/whitelist.ts";
 import type { Policy } from "../state/policy.ts";
 import { type OfferFlags, offerSettings, settingsGiven } from "./offer-settings.ts";
@@ -6,17 +6,17 @@ import type { Setting } from "./settings.ts";
 
 export type PolicyFlags = Partial<OfferFlags>;
 
-/** What is looked at when a framework comes is left out: those in a log have been admitted. */
+/** These flags apply only at subscription, and the frameworks in a log have already been admitted. */
 const LEFT_OUT = /^--(offer-constraints-|roles )/;
 
 export const policySettings: readonly Setting[] = offerSettings
   .filter(({ flags }) => !LEFT_OUT.test(flags))
   .map(({ default: _standard, defaultText: _text, ...rest }) => ({
     ...rest,
-    description: `as of a master: ${rest.description}${rest.flags.startsWith("--whitelist") ? '; "" for all agents' : ""} (default: as recorded)`,
+    description: `${rest.description}${rest.flags.startsWith("--whitelist") ? '; "" for all agents' : ""} (default: as recorded)`,
   }));
 
-/** @throws Error if the file of hosts cannot be read */
+/** @throws Error if the whitelist file cannot be read */
 export async function settingsOf(flags: PolicyFlags): Promise<Partial<Policy>> {
   const { whitelist } = flags;
   const settings = settingsGiven(flags);

@@ -1,11 +1,11 @@
-// A bar of one line on a terminal; elsewhere a line at each tenth.
+// A single-line progress bar. If the output is not a terminal, prints one line per 10%.
 import { print, printOver } from "./terminal.ts";
 
 const WIDTH = 40;
 
 export interface ProgressBar {
   update(done: number, total: number, note: string): void;
-  /** Leaves the line, so that other text can follow. */
+  /** Ends the line so that other output can follow. */
   end(): void;
 }
 

@@ -1,4 +1,4 @@
-// `tepui ps`: what runs in the whole cluster.
+// `tepui ps`: lists the tasks in the cluster.
 import { Command } from "commander";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
@@ -15,14 +15,14 @@ interface PsFlags extends OperatorFlags {
 
 export function psCommand(): Command {
   const command = new Command("ps")
-    .description("show the tasks that run in the cluster")
+    .description("list the tasks in the cluster")
     .argument(
-      "[words...]",
-      "only tasks with all of these in their id, name, framework, agent, state or ports",
+      "[filter...]",
+      "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",
     );
   return withSettings(command, [
-    { flags: "-a, --all", description: "those that are over, too, as far as the masters remember them" },
-    { flags: "-q, --quiet", description: "only their ids, as for tepui stop $(tepui ps -q web)" },
+    { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
+    { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
     watchSetting,
     ...operatorSettings,
   ]).action(watched(ps));

@@ -1,4 +1,4 @@
-// `tepui quota`: what roles are guaranteed and what they are limited to.
+// `tepui quota`: manages the resource guarantees and limits of roles.
 import { Command } from "commander";
 import { type Amounts, amountsText, parseAmounts } from "./amounts.ts";
 import { RejectedError } from "./client/http.ts";
@@ -14,21 +14,20 @@ const LOOK = "tepui quota list";
 const setSettings: readonly Setting[] = [
   {
     flags: "--guarantee <amounts>",
-    description: 'what the role can always get, such as "cpus:10;mem:4096"; mem and disk in MB',
+    description: 'resources guaranteed to the role, such as "cpus:10;mem:4096"; mem and disk are in MB',
     defaultText: "none",
     parse: parseAmounts,
   },
   {
     flags: "--limit <amounts>",
-    description:
-      "the most that the role and those below it may hold; a resource that is not named is not limited",
+    description: "maximum resources of the role and its descendants; omitted resources are unlimited",
     defaultText: "none",
     parse: parseAmounts,
   },
   {
     flags: "--force",
     description:
-      "even if the cluster has less than is guaranteed, or the role already holds more than its limit",
+      "set the quota even if the guarantees exceed the cluster's capacity or the role already exceeds the limit",
   },
   ...operatorSettings,
 ];
@@ -39,38 +38,33 @@ interface SetFlags extends OperatorFlags {
   readonly force?: boolean;
 }
 
-/** A role's quota as it is shown; amounts by name. */
+/** A role's quota, with amounts keyed by resource name. */
 export interface QuotaView {
   readonly role: string;
   readonly guarantees: Amounts;
   readonly limits: Amounts;
-  /** Held or reserved by the role and those below it, offers left out. */
+  /** Allocated to or reserved by the role and its descendants. Excludes offers. */
   readonly consumed: Amounts;
 }
 
 export function quotaCommand(): Command {
-  const command = new Command("quota").description("show and set guarantees and limits of roles");
+  const command = new Command("quota").description("manage the resource guarantees and limits of roles");
   withSettings(
-    command
-      .command("list")
-      .description("the quotas that were set, and what of them is consumed")
-      .action(watched(list)),
+    command.command("list").description("list quotas and their consumption").action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
     command
       .command("set")
-      .description("give a role a quota in place of the one that it has; offers in its way are rescinded")
-      .argument("<role>", "its name; guarantees of roles below it must fit into its own")
+      .description("set or replace a role's quota; conflicting offers are rescinded")
+      .argument("<role>", "role name; its guarantees must cover those of its descendants")
       .action(set),
     setSettings,
   );
   withSettings(
     command
       .command("remove")
-      .description(
-        "take a role's quota away: nothing is guaranteed to it, and nothing limits it but the roles above",
-      )
+      .description("remove a role's guarantees and limits; the limits of its ancestors still apply")
       .argument("<role>")
       .action(remove),
     operatorSettings,
@@ -91,9 +85,7 @@ async function list(flags: OperatorFlags): Promise<void> {
 async function set(role: string, flags: SetFlags): Promise<void> {
   const { guarantee, limit, force = false } = flags;
   if (guarantee === undefined && limit === undefined) {
-    throw new Error(
-      "say what to set with --guarantee or --limit, or take the quota away with tepui quota remove",
-    );
+    throw new Error("specify --guarantee or --limit; to remove a quota, use tepui quota remove");
   }
   const config = {
     role,
@@ -107,7 +99,7 @@ async function set(role: string, flags: SetFlags): Promise<void> {
 
 async function remove(role: string, flags: OperatorFlags): Promise<void> {
   await ordered({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false);
-  if (flags.json !== true) print(`Role ${role} has no quota any more.`);
+  if (flags.json !== true) print(`Removed the quota of role ${role}.`);
   else await list(flags);
 }
 
@@ -120,15 +112,15 @@ async function ordered(call: object, flags: OperatorFlags, idempotent: boolean):
   }
 }
 
-/** The master's words, with what to do in those of this command. */
+/** Rewrites the master's error message in terms of this command's flags. */
 export function refusalText(text: string): string {
   const own = text
     .replace(/^Invalid QuotaConfig: |^Failed to validate remove quota request: /, "")
-    .replace("use 'force' flag to bypass this check", "set it all the same with --force");
+    .replace("use 'force' flag to bypass this check", "use --force to set it anyway");
   return /has no quota set/.test(own) ? `${own}; see ${LOOK}` : own;
 }
 
-/** @throws Error as the calls do */
+/** @throws Error if a request fails */
 export async function quotaViews(flags: OperatorFlags): Promise<readonly QuotaView[]> {
   const patience = clusterTarget(flags);
   const answer = (await operatorQuery({ type: "GET_QUOTA" }, patience)) as QuotaAnswer;

@@ -1,4 +1,4 @@
-// `tepui recover`: when most masters of a cluster are gone for good, one that survived becomes a cluster of its own.
+// `tepui recover`: turns one surviving master into a new cluster after the quorum is permanently lost.
 import { Command } from "commander";
 import { type Candidate, lossOfRecovering } from "../host/compare-survivors.ts";
 import { EXIT } from "../host/exit-codes.ts";
@@ -19,16 +19,16 @@ const settings: readonly Setting[] = [
   {
     flags: "--member <name=raft,api>",
     description:
-      "the surviving master: its name, and the host:port of its Raft port and its API, as it will be started",
+      "the surviving master's id and the host:port of the Raft and API listeners that it will be started with",
     separator: ";",
   },
   {
     flags: "--compare <path>",
     description:
-      "another master's data directory, or a copy of it; refuse if it holds acknowledged writes that this one lacks",
+      "another master's data directory, or a copy; recovery is aborted if it has acknowledged writes that this log lacks",
     separator: ";",
   },
-  { flags: "--yes", description: "do it without asking" },
+  { flags: "--yes", description: "skip the confirmation prompt" },
 ];
 
 type Self = ReturnType<typeof parseMembers>[number];
@@ -42,7 +42,7 @@ interface RecoverFlags {
 
 export function recoverCommand(): Command {
   const command = new Command("recover").description(
-    "last resort: make a new cluster out of one surviving master, when a majority is lost for good",
+    "create a new cluster from one surviving master; a last resort when a majority of masters is permanently lost",
   );
   return withSettings(command, settings).action(recover);
 }
@@ -50,7 +50,9 @@ export function recoverCommand(): Command {
 async function recover(flags: RecoverFlags, command: Command): Promise<void> {
   const [self, ...others] = parseMembers(flags.member ?? []);
   if (self === undefined || others.length > 0)
-    command.error("error: give the surviving master, and only it, with --member name=host:port,host:port");
+    command.error(
+      "error: specify exactly one member, the surviving master, with --member name=host:port,host:port",
+    );
   const lock = await lockFolder(flags.dataDir);
   try {
     const survivor = await surveySurvivor(flags.dataDir);
@@ -70,7 +72,7 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
   }
 }
 
-/** @throws Error if one of the other directories holds acknowledged writes that the chosen one lacks */
+/** @throws Error if another directory has acknowledged writes that the chosen one lacks */
 async function compare(chosen: Candidate, directories: readonly string[]): Promise<void> {
   if (directories.length === 0) {
     print(
@@ -84,7 +86,7 @@ async function compare(chosen: Candidate, directories: readonly string[]): Promi
     others.push({ dataDirectory, log: await surveySurvivor(dataDirectory) });
   const loss = lossOfRecovering(chosen, others);
   if (loss !== null) throw new Error(loss);
-  print(`This log lacks no acknowledged write that ${directories.join(" or ")} holds.`);
+  print(`This log contains every acknowledged write in ${directories.join(" and ")}.`);
 }
 
 function described(survivor: Survivor, self: Self): readonly string[] {
@@ -92,16 +94,16 @@ function described(survivor: Survivor, self: Self): readonly string[] {
   const dropped = droppedMembers(survivor, self);
   return [
     `The log ends with entry ${lastIndex} of term ${lastTerm}.`,
-    `Up to it the cluster has ${frameworks} frameworks, ${agents} agents and ${tasks} tasks that have not ended.`,
-    `Entries up to ${committedIndex} are known to have been committed. Those from ${committedIndex + 1} on may be ones ` +
-      "that nobody was told of; they will count from now on.",
-    `What the lost members had after entry ${lastIndex} is lost, although frameworks and agents may have been told of it: ` +
-      "tasks launched since go on on their agents and are reported as they come back, acceptances, kills and removals " +
-      "since then are forgotten.",
+    `At that entry, the cluster has ${frameworks} frameworks, ${agents} agents and ${tasks} active tasks.`,
+    `Entries up to ${committedIndex} are known to be committed. Entries from ${committedIndex + 1} on may never have been ` +
+      "acknowledged; recovery commits them.",
+    `Any entries after ${lastIndex} on the lost members are lost, even if they were acknowledged to frameworks and agents. ` +
+      "Tasks launched since then keep running and are reported when their agents reregister. Later accepts, kills and removals " +
+      "are forgotten.",
     dropped === null
-      ? "The log names no members: whichever there were, only this one stays."
-      : `Members that are dropped: ${dropped.length === 0 ? "none" : dropped.join(", ")}. They must never start again.`,
-    ...damage.map((place) => `Damaged, and cut with all that follows: ${place}.`),
+      ? "The log records no membership. This master will be the only member."
+      : `Members to be removed: ${dropped.length === 0 ? "none" : dropped.join(", ")}. They must never be started again.`,
+    ...damage.map((place) => `The log is corrupt and will be truncated at: ${place}.`),
   ];
 }
 
@@ -111,20 +113,20 @@ function droppedMembers({ membership }: Survivor, self: Self): readonly string[]
   return [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self.id);
 }
 
-/** @throws Error if the log knows its members and this is none of them */
+/** @throws Error if the log records a membership that does not include this master */
 function checkMember({ membership }: Survivor, { id }: Self): void {
   if (membership === null) return;
   const known = [...membership.voters, ...membership.outgoing, ...membership.learners];
   if (!known.includes(id))
-    throw new Error(`${id} is none of this log's members, which are ${known.join(", ")}`);
+    throw new Error(`${id} is not a member according to this log; the members are ${known.join(", ")}`);
 }
 
 function done({ id, raftAddress, apiAddress }: Self, { index, term, groupId, backup }: Recovered) {
   return [
-    `${id} is the only member now, by entry ${index} of term ${term}. The log as it was is in ${backup}.`,
-    `It is a group of its own now, with the id ${groupId}: it and the members of the old one refuse each other.`,
+    `${id} is now the only member, as of entry ${index} of term ${term}. The original log is backed up in ${backup}.`,
+    `The new cluster has the id ${groupId}. It and the members of the old cluster reject each other's connections.`,
     `Start it with: tepui master --id ${id} --member ${id}=${raftAddress},${apiAddress} --data-dir …`,
-    "Then let new masters, with names and data directories never used before, join it (tepui master --join), and " +
-      "make them voters with tepui members promote.",
+    "Then add new masters with unused ids and empty data directories (tepui master --join), and " +
+      "promote them with tepui members promote.",
   ];
 }

@@ -1,4 +1,4 @@
-// `tepui roles`: what the roles of a cluster weigh, hold and may hold.
+// `tepui roles`: lists roles with their weights, resources and quotas.
 import { Command } from "commander";
 import { type Amounts, amountsText } from "./amounts.ts";
 import { clusterTarget, queryLeader } from "./client/masters.ts";
@@ -8,7 +8,7 @@ import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
 import { watched, watchSetting } from "./watch.ts";
 
-/** As `/roles` has it; amounts by name, of ranges and sets how many are in them. */
+/** A role as `/roles` returns it. Amounts are keyed by resource name; for ranges and sets, they count the elements. */
 export interface RoleView {
   readonly name: string;
   readonly weight: number;
@@ -21,7 +21,7 @@ export interface RoleView {
 
 export function rolesCommand(): Command {
   const command = new Command("roles").description(
-    "the roles that frameworks are in or that something was set for: what they hold, are offered and have reserved",
+    "list the roles that are in use or configured, with their allocated, offered and reserved resources",
   );
   return withSettings(command, [watchSetting, ...operatorSettings]).action(watched(show));
 }
@@ -34,7 +34,7 @@ async function show(flags: OperatorFlags): Promise<void> {
   else print(roles.length === 0 ? "There are no roles: no framework is subscribed." : rolesTable(roles));
 }
 
-/** Without columns in which no role has anything. */
+/** Omits columns that are empty for every role. */
 export function rolesTable(roles: readonly RoleView[]): readonly Line[] {
   const amounts: readonly (readonly [string, (role: RoleView) => Amounts])[] = [
     ["ALLOCATED", ({ allocated }) => allocated],

@@ -1,5 +1,5 @@
-// The `--health-…` flags of `tepui run`, with the habits of docker's. Docker only says that a task is unhealthy; here it is killed, as
-// by all of Mesos' health checks.
+// The `--health-…` flags of `tepui run`, modeled on Docker's. Docker only marks a task unhealthy; Tepui kills it, as
+// Mesos does.
 import { type Command, InvalidArgumentError } from "commander";
 import type { TaskRequest, TaskStatus } from "../frameworks/sdk/index.ts";
 import { spanOf } from "../kernel/spans.ts";
@@ -14,31 +14,31 @@ const RETRIES = 3;
 export const healthSettings: readonly Setting[] = [
   {
     flags: "--health-cmd <command>",
-    description: "line for a shell beside the task that ends with 0 as long as the task is well",
+    description: "shell command to run in the task's container; exit code 0 means healthy",
   },
   {
     flags: "--health-interval <time>",
-    description: "before the first check and between two, as in 30s or 1m30s",
+    description: "time before the first check and between checks, such as 30s or 1m30s",
     default: INTERVAL_SECONDS,
     defaultText: "30s",
     parse: parseSeconds,
   },
   {
     flags: "--health-retries <n>",
-    description: "checks that fail in a row until the task is killed",
+    description: "number of consecutive failed checks after which the task is killed",
     default: RETRIES,
     parse: wholeNumber(0, RETRIES_MAX),
   },
   {
     flags: "--health-timeout <time>",
-    description: "a check that takes longer has failed",
+    description: "time after which a check counts as failed",
     default: TIMEOUT_SECONDS,
     defaultText: "30s",
     parse: parseSeconds,
   },
   {
     flags: "--health-start-period <time>",
-    description: "for which failures do not count after the start, until a check succeeds",
+    description: "grace period after the start in which failures are ignored, until a check succeeds",
     default: 0,
     defaultText: "0s",
     parse: parseSeconds,
@@ -47,22 +47,22 @@ export const healthSettings: readonly Setting[] = [
 
 export interface HealthFlags {
   readonly healthCmd?: string;
-  /** Seconds, as those below. */
+  /** This and the other durations are in seconds. */
   readonly healthInterval: number;
   readonly healthRetries: number;
   readonly healthTimeout: number;
   readonly healthStartPeriod: number;
 }
 
-/** Seconds. A number without a unit is of seconds as well. */
+/** Parses a duration into seconds. A number without a unit means seconds. */
 export function parseSeconds(text: string): number {
   const word = text.trim();
   const ms = spanOf(/^\d+(\.\d+)?$/.test(word) ? `${word}s` : word);
   if (ms !== null) return ms / MS_PER_SECOND;
-  throw new InvalidArgumentError('It must be a length of time, as in "30s", "1m30s" or "500ms".');
+  throw new InvalidArgumentError('It must be a duration, such as "30s", "1m30s" or "500ms".');
 }
 
-/** Before anything is launched: flags that say how often nothing is checked are a slip. */
+/** Rejects `--health-…` flags without `--health-cmd`, before anything is launched. */
 export function refuseLoneHealthFlags(_: Command, command: Command): void {
   const { healthCmd = "" } = command.opts<HealthFlags>();
   const names = healthSettings.map((setting) => optionOf(setting).attributeName());
@@ -70,10 +70,10 @@ export function refuseLoneHealthFlags(_: Command, command: Command): void {
     (name) => !["default", undefined].includes(command.getOptionValueSource(name)),
   );
   if (lone < 0 || healthCmd.trim() !== "") return;
-  command.error(`error: ${healthSettings[lone]?.flags} needs --health-cmd with a command`);
+  command.error(`error: ${healthSettings[lone]?.flags} requires --health-cmd with a command`);
 }
 
-/** As docker has it, a zero stands for the default. */
+/** As in Docker, zero selects the default. */
 export function healthOf(flags: HealthFlags): Pick<TaskRequest, "healthCheck"> {
   const command = (flags.healthCmd ?? "").trim();
   if (command === "") return {};
@@ -90,8 +90,8 @@ export function healthOf(flags: HealthFlags): Pick<TaskRequest, "healthCheck"> {
   };
 }
 
-/** What an update says of the task's health; empty if nothing. */
+/** Formats the health reported by a status update, or returns "" if it reports none. */
 export function healthWords({ reason, healthy }: TaskStatus): string {
   if (reason !== "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED") return "";
-  return healthy === true ? ", healthy" : ", not healthy";
+  return healthy === true ? ", healthy" : ", unhealthy";
 }

@@ -1,4 +1,4 @@
-// `-p` and `--network` of `tepui run`, with the habits of docker's.
+// The `-p` and `--network` flags of `tepui run`, modeled on Docker's.
 import { InvalidArgumentError } from "commander";
 import { hostAddressLabel } from "../contract/host-address-label.ts";
 import type { Offer, PublishedPort, TaskRequest, TaskStatus } from "../frameworks/sdk/index.ts";
@@ -10,14 +10,14 @@ export const portSettings: readonly Setting[] = [
   {
     flags: "-p, --publish <port>",
     description:
-      "port of the task that is reached at its agent: 31080:80, 127.0.0.1:31080:80/udp, or 80 for any port of the agent; " +
-      "repeat for more",
+      "publish a container port on the agent: 31080:80, 127.0.0.1:31080:80/udp, or 80 for any free host port; " +
+      "can be repeated",
     separator: ",",
     parse: parsePort,
   },
   {
     flags: "--network <name>",
-    description: "what the task joins: host, bridge, none, or a CNI network of the agents",
+    description: "network to join: host, bridge, none, or the name of a CNI network",
     defaultText: "host; bridge with -p",
   },
 ];
@@ -35,7 +35,9 @@ function parsePort(text: string): PublishedPort {
   const word = protocol.toLowerCase();
   const isRight = [inside, outside ?? 1].every((port) => port >= 1 && port <= 65_535);
   if (match === null || !isRight || (word !== "tcp" && word !== "udp" && word !== "sctp")) {
-    throw new InvalidArgumentError('It must be as in "31080:80", "127.0.0.1:31080:80/udp" or "80".');
+    throw new InvalidArgumentError(
+      'It must be a port mapping, such as "31080:80", "127.0.0.1:31080:80/udp" or "80".',
+    );
   }
   return {
     container: inside,
@@ -48,7 +50,7 @@ function parsePort(text: string): PublishedPort {
 function parseAddress(text: string): string {
   const host = readHost(text);
   if (host.ok && ipVersionOf(host.value) !== null) return host.value;
-  throw new InvalidArgumentError(`"${text}" is no address of an agent.`);
+  throw new InvalidArgumentError(`"${text}" is not an IP address.`);
 }
 
 export function portsOf({ publish, network }: PortFlags): Pick<TaskRequest, "ports" | "network"> {
@@ -58,13 +60,13 @@ export function portsOf({ publish, network }: PortFlags): Pick<TaskRequest, "por
   };
 }
 
-/** Those of the agent that are named, as they follow other resources in a text. */
+/** Formats the requested host ports as a suffix for a resource string. */
 export function portsWanted({ publish = [] }: PortFlags): string {
   const named = publish.flatMap(({ host }) => (host === undefined ? [] : `${host}-${host}`));
   return named.length === 0 ? "" : `;ports:[${[...new Set(named)].join(",")}]`;
 }
 
-/** Says where the ports of a task are reached, once it runs. */
+/** Prints a task's published ports once it is running. */
 export class PortNotices {
   #agent = "";
   #isSaid = false;

@@ -1,12 +1,12 @@
-// What `tepui run` joins with the streams here. With -t it is the task's own terminal, which its agent may be restarted under. With -i
-// alone the task only holds its container, and the command is a session in that, which ends the task with it: tasks without a terminal
-// read nothing.
+// Connects `tepui run` to the local standard streams. With -t, it attaches to the task's terminal, which survives agent
+// restarts. Tasks without a terminal have no standard input, so with -i alone the task only keeps the container alive,
+// and the command runs in a nested session. The task is killed when that session exits.
 import type { Offer, TaskStatus } from "../frameworks/sdk/index.ts";
 import { type SandboxAddress, sandboxOf } from "../frameworks/sdk/task-request.ts";
 import { AttachedTask } from "./attached-task.ts";
 import { runInTerminal, type SessionFlags, sessionCommand } from "./exec.ts";
 
-/** Without signals of its own, the first process of a container would not hear SIGTERM. */
+/** PID 1 of a container ignores SIGTERM unless it installs a handler. */
 const HOLDER = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done";
 
 export class RunSession {
@@ -15,14 +15,14 @@ export class RunSession {
   #sandbox: SandboxAddress = { agent: "", path: "" };
   #session: Promise<number | null> | null = null;
 
-  /** @param words none: what the image says, or a shell without one */
+  /** @param words if empty, the image's default command, or a shell if there is no image */
   constructor(words: readonly string[], flags: SessionFlags & { readonly image?: string }) {
     this.#words =
       words.length === 0 && (flags.image === undefined || flags.tty !== true) ? ["/bin/sh"] : words;
     this.#flags = flags;
   }
 
-  /** What the task is to run. */
+  /** The command line of the task itself. */
   get taskWords(): readonly string[] {
     return this.#flags.tty === true ? this.#words : [HOLDER];
   }
@@ -35,7 +35,7 @@ export class RunSession {
     this.#sandbox = sandboxOf(offer, taskId) ?? this.#sandbox;
   }
 
-  /** @param end called when the session is over, which the task is to be too */
+  /** @param end called when the session exits, to kill the task */
   update({ state, container_status }: TaskStatus, end: () => void): void {
     const container = container_status?.container_id?.value;
     if (state !== "TASK_RUNNING" || container === undefined || this.#session !== null) return;
@@ -43,7 +43,7 @@ export class RunSession {
     this.#session.then(end, end);
   }
 
-  /** The exit code; null if it is the task's. */
+  /** The session's exit code, or null if the task's exit code applies. */
   async code(): Promise<number | null> {
     return await this.#session;
   }

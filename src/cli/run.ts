@@ -1,4 +1,4 @@
-// `tepui run`: one task, its output as it comes, and its exit code as ours.
+// `tepui run`: runs one task, streams its output, and exits with its exit code.
 import { randomUUID } from "node:crypto";
 import { Command } from "commander";
 import {
@@ -29,15 +29,18 @@ import { TaskOutput } from "./task-output.ts";
 import { tell } from "./terminal.ts";
 import { WaitingNotices } from "./waiting-notices.ts";
 
-/** Silence of all masters that is worth a word. */
+/** How long to wait for a master before printing a notice. */
 const MASTER_PATIENCE_MS = 3_000;
 
-const NO_COMMAND = "missing required argument 'command'; only an --image may have one of its own";
+const NO_COMMAND = "missing required argument 'command'; it is optional only with --image";
 
 const NO_DETACHING =
-  "the task ends with this command. To keep a program running: tepui service run; for one that ends: tepui job run";
+  "--detach is not supported because the task stops when this command exits. Use tepui service run for a long-running program or tepui job run for a batch job";
 
-/** Said after the task's last words. Other ends are said at once: its agent may be gone. */
+/**
+ * These states are printed after the task's remaining output. Other terminal states are printed at once, because the
+ * agent may be gone.
+ */
 const OWN_ENDS: ReadonlySet<TaskStatus["state"]> = new Set(["TASK_FINISHED", "TASK_FAILED", "TASK_KILLED"]);
 
 const settings: readonly Setting[] = [
@@ -45,35 +48,35 @@ const settings: readonly Setting[] = [
   { flags: "--name <name>", description: "name of the task", default: "run" },
   {
     flags: "--cpus <n>",
-    description: "CPUs, thousandths at the finest",
+    description: "number of CPUs, with up to three decimal places",
     default: 0.1,
     parse: positiveNumber,
   },
-  { flags: "--mem <mb>", description: "memory; megabytes", default: 32, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory in MB", default: 32, parse: positiveNumber },
   {
     flags: "--image <image>",
-    description: "image, as Docker names it, or the path of an OCI archive on the agent",
+    description: "Docker image name, or the path of an OCI archive on the agent",
   },
   ...sessionSettings,
   {
     flags: "--rm",
-    description: "as with docker; here a task that has ended leaves no container in any case",
+    description: "accepted for Docker compatibility; the container is always removed when the task exits",
   },
   {
     flags: "-d, --detach",
-    description: "refused: what is to stay without this command is a service or a job",
+    description: "not supported; use tepui service run or tepui job run",
   },
   ...portSettings,
-  { flags: "--role <role>", description: "role to take offers for", default: "*" },
+  { flags: "--role <role>", description: "role to receive offers for", default: "*" },
   {
     flags: "-u, --user <user>",
-    description: "user to run as, of the image or else of the agent",
+    description: "user to run as; looked up in the image, or on the agent if there is no image",
   },
   {
     flags: "--uri <uri>",
     description:
-      "file to bring into the task's folder first, archives extracted: http, https, or an absolute path on the agent; " +
-      "repeat for more",
+      "file to fetch into the sandbox before the task starts (an http or https URL, or an absolute path on the agent); " +
+      "archives are extracted; can be repeated",
     parse: (text, before) => [...(Array.isArray(before) ? before : []), text.trim()],
   },
   ...containerSettings,
@@ -93,11 +96,13 @@ interface RunFlags extends PortFlags, ContainerFlags, SessionFlags, HealthFlags 
 
 export function runCommand(): Command {
   const command = new Command("run")
-    .description("run one task: streams its status and output, ends with its exit code; Ctrl-C kills it")
+    .description(
+      "run a single task, stream its status and output, and exit with its exit code; Ctrl-C kills the task",
+    )
     .usage("[options] -- COMMAND [ARGUMENT …]")
     .argument(
       "[command...]",
-      "one word: a shell command line; several: a program and its arguments; none: what the image says",
+      "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
   return withSettings(command, settings).hook("preAction", refuseLoneHealthFlags).action(run);
 }
@@ -112,13 +117,13 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
     masters: flags.master,
     name: `run ${flags.name}`,
     roles: [flags.role],
-    // So the cluster knows what it waits for, and can say so to others: `tepui why`.
+    // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
     minimumOffers: { [flags.role]: [{ cpus: flags.cpus, mem: flags.mem }] },
     failoverTimeoutSeconds: 0,
   });
   let isLeaving = false;
   framework.on("disconnected", ({ reason }) => {
-    if (!isLeaving) tell(`lost the master (${reason}), looking for the leader`);
+    if (!isLeaving) tell(`disconnected from the master (${reason}); looking for the leader`);
   });
   await subscribe(framework, flags.master);
   const taskId = `${flags.name}-${randomUUID()}`;
@@ -146,7 +151,7 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
           ports.launched(offer);
           waiting.end();
           output.begin(framework.id() ?? "", offer);
-          // What is fetched and pulled before it starts is told there as well.
+          // The output also shows the progress of fetching and image pulls before the task starts.
           output.follow();
           session?.launched(taskId, offer);
         },
@@ -155,7 +160,7 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
           ports.update(update);
           session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
         },
-        // The notices know more of it.
+        // The pending notices report this in more detail.
         onWaiting: () => undefined,
       },
     );
@@ -173,19 +178,19 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
   }
 }
 
-/** Null if the task is to have no terminal. */
+/** Returns null if the task has no terminal. */
 function windowWanted({ tty }: RunFlags): TerminalWindow | null {
   return tty === true ? windowOf(process.stdout) : null;
 }
 
 async function subscribe(framework: Framework, masters: readonly string[]): Promise<void> {
-  const reasons = new Map(masters.map((master) => [master, "no answer"]));
+  const reasons = new Map(masters.map((master) => [master, "no response"]));
   framework.on("attempt", ({ master, reason }) => void reasons.set(master, reason));
   const notice = setTimeout(() => {
     const tried = [...reasons].map(([master, reason]) =>
       reason.includes(master) ? reason : `${master}: ${reason}`,
     );
-    tell(`no master has answered yet (${tried.join("; ")}); trying on`);
+    tell(`no master has responded yet (${tried.join("; ")}); retrying`);
   }, MASTER_PATIENCE_MS);
   try {
     await framework.start();
@@ -194,7 +199,10 @@ async function subscribe(framework: Framework, masters: readonly string[]): Prom
   }
 }
 
-/** The first Ctrl-C or SIGTERM kills the task, or leaves if there is none yet; a second one ends the command at once. */
+/**
+ * The first Ctrl-C or SIGTERM kills the task, or tears down the framework if no task was launched. A second one exits
+ * immediately.
+ */
 function interrupter(framework: Framework, taskId: string, leave: () => Promise<void>): { launched(): void } {
   let isLaunched = false;
   const kill = (): void => void framework.kill(taskId).catch(() => undefined);
@@ -206,7 +214,7 @@ function interrupter(framework: Framework, taskId: string, leave: () => Promise<
     }
     tell("killing the task");
     kill();
-    // The call may be lost with its master.
+    // The KILL call may be lost in a master failover.
     framework.on("subscribed", kill);
   };
   process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
@@ -223,12 +231,15 @@ function onUpdate(update: TaskStatus, output: TaskOutput): void {
   if (!hasEnded(update)) output.follow();
 }
 
-/** A shell's convention: the code itself, or 128 + the signal. The agent says them in the status' message. */
+/**
+ * Follows the shell convention: the exit code, or 128 + the signal number. The agent reports both in the status
+ * message.
+ */
 function exitCode(end: TaskStatus): number {
   if (end.state === "TASK_FINISHED") return EXIT.done;
-  // One that was killed for its health was not interrupted by anybody.
+  // A task killed by its health check counts as failed, not interrupted.
   if (end.state === "TASK_KILLED" && end.healthy !== false) return EXIT.interrupted;
-  // A task that failed although its command ended well, for its time was up, is a failure.
+  // A task can fail with exit code 0, for example after exceeding its time limit.
   return shellCodeOf(end.message ?? "") || EXIT.failed;
 }
 

@@ -1,23 +1,23 @@
-// A file of a sandbox, copied from its agent piece by piece as it comes, however long it is.
+// Streams a sandbox file of any size from its agent.
 import type { IncomingMessage } from "node:http";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
 import { streamFromAgent } from "./client/agents.ts";
 import { AccessDeniedError, type HttpHeaders, isAccessDenied, readBody } from "./client/http.ts";
 
-/** The agent says nothing for so long. Milliseconds. */
+/** Idle timeout of requests to the agent. */
 const SILENCE_MS_MAX = 10_000;
-/** The end of a file is looked for in pieces of so many bytes, each four times the one before. */
+/** Initial size of the chunk searched for the last lines. It quadruples on each attempt. */
 const TAIL_BYTES_MIN = 64 * 1024;
 const NEWLINE = 0x0a;
 
-/** The agent has answered, and does not show the file: it is not there yet, or no more. */
+/** The agent responded, but the file does not exist yet or was removed. */
 export class NoFile extends Error {}
 
 /**
- * From a byte on to where the file ends now.
- * @param take is waited for, so that no more is in memory than it takes
- * @returns how many bytes were taken
- * @throws NoFile, Error if the agent does not answer
+ * Copies a file from an offset to its current end.
+ * @param write is awaited, which provides backpressure
+ * @returns the number of bytes copied
+ * @throws FileNotFoundError, or Error if the agent does not respond
  */
 export async function copyFile(
   sandbox: SandboxAddress,
@@ -35,7 +35,7 @@ export async function copyFile(
   return taken;
 }
 
-/** Where the last lines of a file begin. @throws as copyFile does */
+/** Returns the offset of the last lines of a file. @throws the same errors as copyFile */
 export async function startOfTail(sandbox: SandboxAddress, name: string, lines: number): Promise<number> {
   const size = await sizeOf(sandbox, name);
   if (lines === 0) return size;
@@ -48,7 +48,7 @@ export async function startOfTail(sandbox: SandboxAddress, name: string, lines: 
   }
 }
 
-/** Null if there are not so many in it. A line break at the end belongs to the last line. */
+/** Returns null if there are too few lines. A trailing newline belongs to the last line. */
 export function startOfLines(bytes: Uint8Array, lines: number): number | null {
   let at = bytes.at(-1) === NEWLINE ? bytes.length - 1 : bytes.length;
   for (let i = 0; i < lines; i++) {

@@ -1,17 +1,17 @@
-// A secret from a person, who does not see it while typing, or from a program on standard input. Never from a flag, which
-// everybody on the machine can see.
+// Reads a secret from a prompt without echo, or from standard input. Never from a flag, which other users of the
+// machine can see.
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Interrupted } from "../host/exit-codes.ts";
 import { print, prompt } from "./terminal.ts";
 
-/** @throws Interrupted at Ctrl-C, Error if nothing came */
+/** @throws Interrupted on Ctrl-C, Error if the input is empty */
 export async function secretFor(question: string): Promise<string> {
   const secret = process.stdin.isTTY
     ? await typedUnseen(question)
     : (await text(process.stdin)).replace(/\r?\n$/, "");
-  if (secret === "") throw new Error("nothing was given: type it, or write it to standard input");
+  if (secret === "") throw new Error("no value given: type it at the prompt or pipe it to standard input");
   return secret;
 }
 

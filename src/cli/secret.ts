@@ -1,4 +1,4 @@
-// `tepui secret`: the secrets that services and jobs use. Values go in and never come back out.
+// `tepui secret`: manages the secrets of services and jobs. Values are write-only.
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
@@ -85,7 +85,7 @@ async function textIn(path: string): Promise<string> {
   return bytes.toString("utf8");
 }
 
-/** As one segment, so that no URL parser resolves `..` in it. */
+/** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
 function pathOf(name: string): string {
   return `${PATH}/${encodeURIComponent(`/${name.trim()}`)}`;
 }

@@ -1,4 +1,5 @@
-// `tepui service apply`, and how all commands change what shall run: what is wrong is said before anything is sent.
+// `tepui service apply`, and the code through which other commands change the desired state. Definitions are validated
+// before anything is sent.
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import type { Wanted } from "../frameworks/services/model.ts";
@@ -19,10 +20,10 @@ interface ApplyFlags extends FollowFlags {
 export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
-    .description("make what runs like what files say: apps, pods and groups, in JSON or YAML")
+    .description("create or update the apps, pods and groups defined in JSON or YAML files")
     .argument("<file...>", "a file, or - for standard input");
   withSettings(command, [
-    { flags: "--dry-run", description: "say what would change and what is ignored, and change nothing" },
+    { flags: "--dry-run", description: "show the changes and the ignored fields without applying anything" },
     ...followSettings,
     ...serviceSettings,
     jsonSetting,
@@ -61,17 +62,17 @@ function reportDropped({ changes }: Preview): void {
     const dropped = fields.filter(({ before, after }) => !isEmpty(before) && isEmpty(after));
     const names = dropped.map(({ field }) => field).filter((field) => field !== "cmd" && field !== "args");
     if (names.length === 0) continue;
-    tell(`${id} loses ${names.join(", ")}; tepui service update changes only the fields that it names`);
+    tell(`${id} loses ${names.join(", ")}; use tepui service update to change only specific fields`);
   }
 }
 
 function doneLines({ changes }: Preview): readonly string[] {
-  if (changes.length === 0) return ["nothing changes"];
-  const words = { new: "runs", changed: "is changed", deleted: "is deleted" };
+  if (changes.length === 0) return ["no changes"];
+  const words = { new: "is running", changed: "is updated", deleted: "is deleted" };
   return changes.map(({ id, kind }) => `${id} ${words[kind]}`);
 }
 
-/** How many there are is left to `tepui service scale` where a file does not say it. */
+/** Keeps the current instance count, as set by `tepui service scale`, if the file does not specify one. */
 function withInstances(item: WantedItem, { specs }: Wanted): WantedItem {
   const { body, kind } = item;
   const spec = typeof body.id === "string" ? specs.get(absolutePath(body.id)) : undefined;
@@ -84,7 +85,7 @@ function withInstances(item: WantedItem, { specs }: Wanted): WantedItem {
   return item;
 }
 
-/** All apps in one deployment. */
+/** Sends all apps in a single deployment. */
 async function send(
   client: ServicesClient,
   items: readonly WantedItem[],
@@ -103,7 +104,7 @@ async function send(
   return done;
 }
 
-/** Its answer is the pod; the deployment is found by what it changes. */
+/** The response contains only the pod, so the deployment is looked up by the pods that it affects. */
 export async function sendPod(
   client: ServicesClient,
   pod: Readonly<Record<string, unknown>>,

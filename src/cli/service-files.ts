@@ -1,4 +1,4 @@
-// Files that say what shall run: apps, pods and groups, one or many, in JSON as people write it or in YAML.
+// Reads app, pod and group definitions from files in lenient JSON or YAML.
 import { text as textOf } from "node:stream/consumers";
 import { isMap, isPair, isScalar, parseAllDocuments, visit } from "yaml";
 import { parseLenientJson } from "../host/lenient-json.ts";
@@ -10,7 +10,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface WantedItem {
   readonly kind: "app" | "pod" | "group";
   readonly body: Fields;
-  /** The file, and which of several in it. */
+  /** The file name, and the item's position if the file has several. */
   readonly place: string;
 }
 
@@ -22,8 +22,8 @@ export async function readItems(path: string): Promise<readonly WantedItem[]> {
   const bodies = documents.flatMap(partsOf);
   if (bodies.length === 0) throw new Error(`${name} is empty`);
   return bodies.map((body, index) => {
-    const place = bodies.length === 1 ? name : `${name}, number ${index + 1}`;
-    if (!isFields(body)) throw new Error(`${place}: it is neither an app nor a pod nor a group`);
+    const place = bodies.length === 1 ? name : `${name}, item ${index + 1}`;
+    if (!isFields(body)) throw new Error(`${place}: expected an app, pod or group definition`);
     const format = foreignFormatOf(body);
     if (format !== undefined)
       throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
@@ -33,7 +33,7 @@ export async function readItems(path: string): Promise<readonly WantedItem[]> {
 
 async function readFileText(file: string): Promise<string> {
   return await readText(file).catch((error: unknown) => {
-    throw new Error(`the file cannot be read: ${messageOf(error)}`);
+    throw new Error(`cannot read the file: ${messageOf(error)}`);
   });
 }
 
@@ -49,11 +49,11 @@ function parseYaml(text: string, name: string): readonly unknown[] {
     if (error !== undefined) {
       const [{ line } = { line: 1 }] = error.linePos ?? [];
       throw new Error(
-        `${name}:${line}: no YAML: ${error.message.split("\n")[0]?.replace(/ at line .*/, "")}`,
+        `${name}:${line}: invalid YAML: ${error.message.split("\n")[0]?.replace(/ at line .*/, "")}`,
       );
     }
     visit(document, {
-      // `VERSION: 1.10` is the text that stands there, not the number 1.1.
+      // `VERSION: 1.10` means the string "1.10", not the number 1.1.
       Pair(_, { key, value }) {
         if (!isScalar(key) || !TEXT_MAPS.has(String(key.value)) || !isMap(value)) return;
         for (const item of value.items) {
@@ -68,7 +68,7 @@ function parseYaml(text: string, name: string): readonly unknown[] {
   });
 }
 
-/** Maps of texts, in which people write numbers too. */
+/** Fields that are string maps. Numbers and booleans in them are converted to strings. */
 const TEXT_MAPS: ReadonlySet<string> = new Set(["env", "environment", "labels"]);
 
 function withTexts(value: Fields): Fields {
@@ -94,7 +94,7 @@ function allTexts(map: Fields): Fields {
   );
 }
 
-/** Lists, and what GET /v2/apps and GET /v2/apps/{id} answer. */
+/** Unwraps arrays and the responses of GET /v2/apps and GET /v2/apps/{id}. */
 function partsOf(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value.flatMap(partsOf);
   if (!isFields(value) || value.id !== undefined) return [value];

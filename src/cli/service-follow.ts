@@ -1,4 +1,4 @@
-// A deployment as it goes on, until all that it changes runs as it shall: a bar, and what it waits for.
+// Follows a deployment until it completes, with a progress bar and the reasons for any delay.
 import { setTimeout as sleep } from "node:timers/promises";
 import { causeLine } from "../frameworks/diagnosis/text.ts";
 import { EXIT } from "../host/exit-codes.ts";
@@ -14,18 +14,18 @@ import { tell } from "./terminal.ts";
 
 const MS_PER_SECOND = 1_000;
 const POLL_MS = 300;
-/** Without progress, until the reason is worth a word, and between two looks for another one. */
+/** Time without progress before the cause is printed, and the interval between later checks. */
 const REASON_MS = 2_000;
-/** An instance that ends just when its deployment does is started again. */
+/** Grace period for restarting an instance that exits just as its deployment completes. */
 const REST_MS = 5_000;
 
-export const forceSetting: Setting = { flags: "--force", description: "end deployments that are in the way" };
+export const forceSetting: Setting = { flags: "--force", description: "cancel conflicting deployments" };
 
 export const followSettings: readonly Setting[] = [
-  { flags: "-d, --detach", description: "do not wait until all instances run" },
+  { flags: "-d, --detach", description: "return without waiting for the deployment to complete" },
   {
     flags: "--rollback-after <time>",
-    description: "lead back to what was there before if it takes longer, as in 5m; the exit code is 1 then",
+    description: "roll back and exit with code 1 if the deployment takes longer than this, such as 5m",
     parse: parseSeconds,
   },
   forceSetting,
@@ -38,11 +38,11 @@ export interface FollowFlags extends ServiceFlags {
   readonly force?: boolean;
 }
 
-/** @throws Error if another change took its place, or it was led back */
+/** @throws Error if the deployment was superseded or rolled back */
 export async function follow(client: ServicesClient, deployed: Deployed, flags: FollowFlags): Promise<void> {
   if (flags.detach === true) return;
   const leave = (): void => {
-    tell("the deployment goes on; tepui service ls shows how far it is");
+    tell("the deployment continues in the background; check its progress with tepui service ls");
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", leave);
@@ -50,10 +50,10 @@ export async function follow(client: ServicesClient, deployed: Deployed, flags: 
     const seconds = flags.rollbackAfter ?? Number.POSITIVE_INFINITY;
     const isDone = await new DeploymentView(client, deployed, flags.master).untilDone(seconds);
     if (isDone) return;
-    tell("it takes too long: leading back");
+    tell("the deployment timed out; rolling back");
     const back = await client.send<Deployed>("DELETE", `/v2/deployments/${deployed.deploymentId}`);
     await new DeploymentView(client, back, flags.master).untilDone(Number.POSITIVE_INFINITY);
-    throw new Error("the change did not succeed in time; what was there before runs again");
+    throw new Error("the deployment did not complete in time and was rolled back");
   } finally {
     process.removeListener("SIGINT", leave);
   }
@@ -90,7 +90,7 @@ class DeploymentView {
     this.#masters = masters;
   }
 
-  /** @param isAwaited false for a step that the caller does not wait for @returns false when it takes longer than so many seconds */
+  /** @param isAwaited returns false for a step that need not be waited for @returns false on timeout */
   async untilDone(seconds: number, isAwaited = (_: DeploymentShown) => true): Promise<boolean> {
     const deadlineMs = performance.now() + seconds * MS_PER_SECOND;
     try {
@@ -108,19 +108,22 @@ class DeploymentView {
     }
   }
 
-  /** There is no such deployment any more. @throws Error if it has not reached its end */
+  /** Called once the deployment is no longer listed. @throws Error if it did not complete */
   async #isOver({ done, total, version = "" }: Progress): Promise<boolean> {
-    const ran = `${done} of ${total} instances ran`;
+    const ran = `${done} of ${total} instances running`;
     if (done < total && version > this.#deployed.version)
-      throw new Error(`another change took its place when ${ran}`);
+      throw new Error(`the deployment was superseded with ${ran}`);
     const hasFailed = await this.#warn();
     if (done >= total || hasFailed) return true;
     this.#overAtMs ??= performance.now();
     if (performance.now() < this.#overAtMs + REST_MS) return false;
-    throw new Error(`the deployment was ended when ${ran}`);
+    throw new Error(`the deployment was canceled with ${ran}`);
   }
 
-  /** Without a health check it is enough to have begun: what ends at once is worth a word. */
+  /**
+   * Warns about instances that exit immediately. Without a health check, the deployment completes as soon as they
+   * start.
+   */
   async #warn(): Promise<boolean> {
     const apps = this.#last?.affectedApps ?? [];
     const diagnoses = await Promise.all(apps.map((search) => fetchDiagnoses(this.#masters, { search })));
@@ -159,7 +162,7 @@ class DeploymentView {
     return { done, total, version };
   }
 
-  /** What it waits for, once it stands still. */
+  /** Prints the cause when the deployment makes no progress. */
   async #explain({ currentActions, currentStep }: DeploymentShown, done: number): Promise<void> {
     const now = `${currentStep} ${done}`;
     if (now !== this.#seen) this.#reasonAtMs = performance.now() + REASON_MS;

@@ -1,4 +1,4 @@
-// `tepui service logs`: what all instances of a service write, those that come later too.
+// `tepui service logs`: prints the output of all instances of a service, including those that start later.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
@@ -16,8 +16,8 @@ const ANSWER_SECONDS = 10;
 
 export const tailSetting: Setting = {
   flags: "--tail <lines>",
-  description: "begin with the last lines of each task",
-  defaultText: "with the first",
+  description: "print only this many lines from the end of each task's output",
+  defaultText: "all lines",
   parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
 };
 
@@ -30,13 +30,13 @@ export function addLogs(parent: Command): void {
   withSettings(
     parent
       .command("logs")
-      .description("show what the instances of a service have written; if none runs, what the last one wrote")
-      .argument("<name>", "as in shop/web")
+      .description("print the output of a service's instances, or of the most recent one if none is running")
+      .argument("<name>", "service name, such as shop/web")
       .action(logs),
     [
       {
         flags: "-f, --follow",
-        description: "go on with what they write, and what new ones do, until Ctrl-C",
+        description: "keep streaming output, including that of new instances, until Ctrl-C",
       },
       tailSetting,
       ...serviceSettings.filter(({ flags }) => !flags.startsWith("--services")),
@@ -48,17 +48,17 @@ async function logs(name: string, flags: LogsFlags): Promise<void> {
   const id = absolutePath(name);
   await copyLogs(
     (tasks) => instancesOf(id, tasks),
-    `no instance of ${id} is known; see tepui service ls`,
+    `no instances of ${id} found; see tepui service ls`,
     flags,
   );
 }
 
 export interface CopyFlags extends Pick<LogsFlags, "master" | "tail"> {
-  /** Goes on with what they write, as long as it says so. */
+  /** Keeps streaming while this is, or returns, true. */
   readonly follow?: boolean | (() => boolean);
 }
 
-/** @param nobody what is wrong if none of the tasks is meant */
+/** @param notFoundMessage the error if no task matches */
 export async function copyLogs(
   tasksMeant: (tasks: readonly ClusterTask[]) => readonly ClusterTask[],
   nobody: string,
@@ -84,7 +84,7 @@ export async function copyLogs(
   }
 }
 
-/** Those that run; if there are none, the newest of those that are over. */
+/** Returns the active instances, or the most recent terminal one if there are none. */
 export function instancesOf(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
   const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
   const own = tasks.filter(
@@ -94,7 +94,7 @@ export function instancesOf(id: string, tasks: readonly ClusterTask[]): readonly
   return live.length > 0 ? live : own.slice(0, 1);
 }
 
-/** Says whose lines follow whenever that is another one than before. */
+/** Prints a header with the task id whenever the output switches to another task. */
 class InstancesOutput {
   #writer = "";
 
@@ -125,7 +125,7 @@ class InstanceFile {
     });
   }
 
-  /** What is new. */
+  /** Copies the output written since the last call. */
   async copy(): Promise<void> {
     const to = process[this.#name];
     await this.#read(async (sandbox) => {
@@ -136,7 +136,7 @@ class InstanceFile {
     });
   }
 
-  /** An agent that has left took the files along; one that is away may come back. */
+  /** Skips the files of removed agents, and files that do not exist. */
   async #read(
     work: (sandbox: { readonly agent: string; readonly path: string }) => Promise<void>,
   ): Promise<void> {

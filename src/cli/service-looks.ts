@@ -1,4 +1,4 @@
-// `tepui service ls` and `show`: what runs, and how one of it is.
+// `tepui service ls` and `tepui service show`.
 import type { Command } from "commander";
 import type { DiagnosisReport } from "../frameworks/diagnosis/text.ts";
 import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
@@ -18,16 +18,16 @@ export function addLooks(parent: Command): void {
   withSettings(
     parent
       .command("ls")
-      .description("the services, and how many instances of each run")
-      .argument("[word]", "only those with this in their name")
+      .description("list services and their instance counts")
+      .argument("[filter]", "show only services whose name contains this text")
       .action(watched(list)),
     [watchSetting, ...serviceSettings, jsonSetting],
   );
   withSettings(
     parent
       .command("show")
-      .description("one service: its instances, why any are not running, and its versions")
-      .argument("<name>", "as in shop/web")
+      .description("show a service's instances, its versions, and why any instances are not running")
+      .argument("<name>", "service name, such as shop/web")
       .action(watched(show)),
     [watchSetting, ...serviceSettings, jsonSetting],
   );
@@ -45,7 +45,7 @@ async function list(word: string | undefined, flags: ServiceFlags): Promise<void
   const diagnoses = all.filter(({ name }) => isMeant({ id: name }));
   if (flags.json === true) printJson({ ...shown, diagnoses });
   else if (shown.apps.length + shown.pods.length > 0) print(servicesTable(shown.apps, shown.pods, diagnoses));
-  else print(word === undefined ? "No service runs; begin with tepui service run." : "None is called so.");
+  else print(word === undefined ? "No services. Start one with tepui service run." : "No matching services.");
 }
 
 export function servicesTable(
@@ -59,7 +59,7 @@ export function servicesTable(
     ...pods.map((pod) => podRow(pod, byName.get(pod.id))),
   ];
   return table(
-    ["NAME", "RUN", "HEALTHY", "RUNS", "CHANGED", "STATUS"],
+    ["NAME", "RUNNING", "HEALTHY", "IMAGE/COMMAND", "UPDATED", "STATUS"],
     rows.sort(([a = ""], [b = ""]) => a.localeCompare(b)),
   );
 }
@@ -76,7 +76,7 @@ function appRow(app: AppShown, diagnosis: DiagnosisReport | undefined): readonly
       : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${of}`,
     whatRuns(app),
     app.version,
-    statusOf(diagnosis) || (deployments.length === 0 ? "" : "is being deployed"),
+    statusOf(diagnosis) || (deployments.length === 0 ? "" : "deploying"),
   ];
 }
 
@@ -89,7 +89,7 @@ function lostTasks(diagnosis: DiagnosisReport | undefined): ReadonlySet<string> 
   return new Set(diagnosis?.causes.flatMap((cause) => ("taskIds" in cause ? cause.taskIds : [])));
 }
 
-/** Where one runs on every agent nobody has said how many there are to be. */
+/** A service that runs on every agent has no fixed instance count. */
 function ofAll(instances: number, labels: Readonly<Record<string, string>> = {}): string {
   return saysEveryAgent(labels) ? "" : `/${instances}`;
 }
@@ -124,7 +124,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   const app = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
   if (app !== undefined) return await showApp(client, app.app, flags);
   const pod = await orNothing(client.get<PodStatusShown>(`/v2/pods${id}::status`));
-  if (pod === undefined) throw new NotFoundError(`no service is called ${id}; see tepui service ls`);
+  if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
   if (flags.json === true) return printJson({ ...pod, diagnosis });
   const lost = [...lostTasks(diagnosis)];
@@ -169,7 +169,10 @@ async function causeLines(
   { master }: ServiceFlags,
 ): Promise<readonly string[]> {
   if (diagnosis === undefined)
-    return ["", "no diagnosis: it needs up-to-date masters and the permission to read their history"];
+    return [
+      "",
+      "no diagnosis available: it requires up-to-date masters and permission to read the cluster's history",
+    ];
   return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 
@@ -179,6 +182,6 @@ function taskRow(task: TaskShown): readonly string[] {
   const { host, id, ports, startedAt = "", state } = task;
   const health = isHealthy(task);
   const places = ports.length === 0 ? host : ports.map((port) => addressText({ host, port })).join(", ");
-  const words = health === undefined ? "" : health ? ", healthy" : ", not healthy";
+  const words = health === undefined ? "" : health ? ", healthy" : ", unhealthy";
   return [id, places, `${state.replace(/^TASK_/, "").toLowerCase()}${words}`, startedAt];
 }

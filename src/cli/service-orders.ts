@@ -1,4 +1,4 @@
-// `tepui service scale`, `restart`, `rollback` and `rm`: changes of one service that need no file.
+// `tepui service scale`, `restart`, `rollback` and `rm`.
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { RejectedError } from "./client/http.ts";
@@ -13,7 +13,7 @@ import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { print, printJson, tell } from "./terminal.ts";
 
 const INSTANCES_MAX = 1_000_000;
-const NAME_TEXT = "as in shop/web";
+const NAME_TEXT = "service name, such as shop/web";
 const settings: readonly Setting[] = [...followSettings, ...serviceSettings, jsonSetting];
 
 interface RollbackFlags extends FollowFlags {
@@ -24,16 +24,16 @@ export function addOrders(parent: Command): void {
   withSettings(
     parent
       .command("scale")
-      .description("run more or fewer instances")
+      .description("change the number of instances")
       .argument("<name>", NAME_TEXT)
-      .argument("<instances>", "how many", parseInstances)
+      .argument("<instances>", "new instance count", parseInstances)
       .action(scale),
     settings,
   );
   withSettings(
     parent
       .command("restart")
-      .description("replace all instances by new ones, as gently as a change does")
+      .description("replace all instances in a rolling restart")
       .argument("<name>", NAME_TEXT)
       .action(restart),
     settings,
@@ -44,7 +44,10 @@ export function addOrders(parent: Command): void {
       .description("roll back to the last version that was fully healthy")
       .argument("<name>", NAME_TEXT)
       .action(rollback),
-    [{ flags: "--to <version>", description: "that version, as tepui service show names it" }, ...settings],
+    [
+      { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
+      ...settings,
+    ],
   );
   withSettings(
     parent
@@ -77,7 +80,7 @@ function report(deployed: Deployed, flags: FollowFlags, done: string): void {
 }
 
 function nobody(id: string): NotFoundError {
-  return new NotFoundError(`no service is called ${id}; see tepui service ls`);
+  return new NotFoundError(`service ${id} not found; see tepui service ls`);
 }
 
 async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
@@ -88,7 +91,7 @@ async function scale(name: string, instances: number, flags: FollowFlags): Promi
   const deployed = isApp
     ? await client.send<Deployed>("PUT", `/v2/apps${id}?${query}`, { instances })
     : await scalePod(client, id, instances, query);
-  await finish(client, deployed, flags, `${id} has ${instances} instances`);
+  await finish(client, deployed, flags, `${id} is scaled to ${instances} instances`);
 }
 
 async function scalePod(
@@ -107,10 +110,10 @@ async function restart(name: string, flags: FollowFlags): Promise<void> {
   const id = absolutePath(name);
   const path = `/v2/apps${id}/restart?force=${flags.force === true}`;
   const deployed = await orNothing(client.send<Deployed>("POST", path));
-  if (deployed !== undefined) return await finish(client, deployed, flags, `${id} runs anew`);
+  if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
   if ((await orNothing(client.get(`/v2/pods${id}`))) === undefined) throw nobody(id);
   throw new RejectedError(
-    "pods cannot be restarted; tepui stop ends single instances, others take their place",
+    "pods cannot be restarted; stop individual instances with tepui stop and they will be replaced",
   );
 }
 
@@ -122,14 +125,14 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
   const [running] = shown.app.deployments ?? [];
   if (running !== undefined && flags.to === undefined) {
     const back = await client.send<Deployed>("DELETE", `/v2/deployments/${running.id}`);
-    return await finish(client, back, flags, `${id} is as it was before`);
+    return await finish(client, back, flags, `${id} is rolled back`);
   }
   const list = async (query: string) =>
     (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
   const version = flags.to ?? (await rollbackVersion(id, shown.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
   const deployed = await client.send<Deployed>("PUT", path, { version });
-  await finish(client, deployed, flags, `${id} is as in ${version}`);
+  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
 async function rollbackVersion(
@@ -157,7 +160,7 @@ async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFl
   const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
   const older = await client.get<PodShown>(`/v2/pods${id}::versions/${version}`);
   const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
-  await finish(client, deployed, flags, `${id} is as in ${version}`);
+  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
 async function removeAll(
@@ -176,12 +179,12 @@ async function removeAll(
       (await orNothing(client.send<Deployed>("DELETE", `/v2/groups${id}?${query}`)));
     if (deployed === undefined) throw nobody(id);
     if (flags.detach !== true) await untilStopped(client, deployed, flags);
-    report(deployed, flags, `${id} is gone`);
+    report(deployed, flags, `${id} is deleted`);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
 }
 
-/** Its answer is empty, and nothing can be waited for but its end. */
+/** The response is empty, so there is no deployment id to wait for. */
 async function removePod(client: ServicesClient, id: string, query: string): Promise<Deployed> {
   const { version } = await client.get<PodShown>(`/v2/pods${id}`);
   await client.send("DELETE", `/v2/pods${id}?${query}`);

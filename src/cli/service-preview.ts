@@ -1,5 +1,4 @@
-// What a change would do, said before it is made: which apps and pods are new, different or deleted, and what of the files is
-// ignored.
+// Previews a change: which apps and pods would be created, changed or deleted, and which fields would be ignored.
 
 import { withSameVolumes } from "../frameworks/services/api/volume-guard.ts";
 import { isSameValue } from "../frameworks/services/core/same-value.ts";
@@ -27,7 +26,7 @@ import type { WantedItem } from "./service-files.ts";
 
 export interface Preview {
   readonly changes: readonly SpecChange[];
-  /** With the place of the item in which it stands. */
+  /** Each with the location of its definition. */
   readonly ignored: readonly (Ignored & { readonly place: string })[];
 }
 
@@ -35,7 +34,7 @@ export interface SpecChange {
   readonly id: string;
   readonly kind: "new" | "changed" | "deleted";
   readonly fields: readonly FieldChange[];
-  /** What something new is, where its fields do not say it as those of services do. */
+  /** Describes a new item that is not a service, such as a job. */
   readonly summary?: string;
 }
 
@@ -65,7 +64,8 @@ export async function situationOf(client: ServicesClient): Promise<Situation> {
     client.get<unknown>("/v2/groups"),
   ]);
   const wanted = readShownTree(groups);
-  if (!wanted.ok) throw new Error(`the services' answer cannot be read: ${refusalText(wanted.error.body)}`);
+  if (!wanted.ok)
+    throw new Error(`invalid response from the services API: ${refusalText(wanted.error.body)}`);
   const { default_network_name: network, features, mesos_role: role } = info.marathon_config;
   const settings = {
     ...defaultSettings,
@@ -76,7 +76,7 @@ export async function situationOf(client: ServicesClient): Promise<Situation> {
   return { settings, wanted: wanted.value };
 }
 
-/** @throws Error that says all that is wrong with the items */
+/** @throws MultiError with all validation errors */
 export function previewOf(items: readonly WantedItem[], { settings, wanted }: Situation): Preview {
   const problems: string[] = [];
   const ignored: Preview["ignored"][number][] = [];
@@ -96,7 +96,7 @@ export function previewOf(items: readonly WantedItem[], { settings, wanted }: Si
   }
   for (const { path, place, reason } of ignored)
     if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
-  // A misspelled field is often the cause of a refusal.
+  // A misspelled field is often the cause of a validation error.
   const typos = ignored
     .filter(({ nearest }) => nearest !== undefined)
     .map((each) => ignoredText(each).slice(2));
@@ -128,7 +128,7 @@ export function changesBetween(before: Wanted, after: Wanted): readonly SpecChan
   });
 }
 
-/** Without what every change gives anew. Ports that are given out stay from version to version. */
+/** Omits the fields that change with every version. Assigned service ports carry over between versions. */
 function plain(spec: RunSpec | undefined, old: RunSpec | undefined): unknown {
   if (spec === undefined) return {};
   const { definition } = old === undefined ? spec : new ServicePorts().fill(spec, old);
@@ -157,20 +157,20 @@ function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** @param isLong each field, too; of what is new only those that say something */
+/** Lists each changed field. New items get a one-line summary. */
 export function previewLines({ changes, ignored }: Preview): readonly string[] {
   const lines = changes.flatMap(({ fields, id, kind, summary }) => {
-    if (kind === "deleted") return [`- ${id} is deleted`];
-    if (kind === "new") return [`+ ${id} is new: ${summary ?? summaryOf(fields)}`];
-    return [`~ ${id} changes`, ...fields.map((each) => `    ${fieldText(each)}`)];
+    if (kind === "deleted") return [`- ${id} will be deleted`];
+    if (kind === "new") return [`+ ${id} will be created: ${summary ?? summaryOf(fields)}`];
+    return [`~ ${id} will be updated`, ...fields.map((each) => `    ${fieldText(each)}`)];
   });
-  return [...(lines.length === 0 ? ["nothing changes"] : lines), ...ignored.map(ignoredText)];
+  return [...(lines.length === 0 ? ["no changes"] : lines), ...ignored.map(ignoredText)];
 }
 
 export function ignoredText({ nearest, path, place, reason }: Preview["ignored"][number]): string {
   if (reason !== undefined) return `! ${place}: ${path} ${reason}`;
   const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
-  return `! ${place}: ${path} is ignored, there is no such field${hint}`;
+  return `! ${place}: unknown field ${path} is ignored${hint}`;
 }
 
 function summaryOf(fields: readonly FieldChange[]): string {
@@ -188,7 +188,7 @@ function summaryOf(fields: readonly FieldChange[]): string {
 function fieldText({ after, before, field }: FieldChange): string {
   if (before === undefined) return `${field}: ${shown(after)} (new)`;
   return after === undefined
-    ? `${field}: ${shown(before)} goes`
+    ? `${field}: ${shown(before)} (removed)`
     : `${field}: ${shown(before)} → ${shown(after)}`;
 }
 

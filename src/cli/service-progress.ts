@@ -1,16 +1,16 @@
-// How many instances of an app or a pod run as a version wants them.
+// Counts the instances of an app or pod that are ready at a target version.
 import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
 import { NotFoundError, type ServicesClient } from "./client/services.ts";
 import type { AppShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
 
 export interface Progress {
-  /** Which one it is at; none where it is deleted. */
+  /** The current version. Absent if the service is deleted. */
   readonly version?: string;
   readonly done: number;
   readonly total: number;
 }
 
-/** Of what is deleted there is nothing to wait for. */
+/** A deleted service has no instances to wait for. */
 export async function progressOf(client: ServicesClient, id: string, version: string): Promise<Progress> {
   const shown = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
   if (shown !== undefined) return appProgress(shown.app, version);
@@ -28,7 +28,7 @@ export async function orNothing<Value>(work: Promise<Value>): Promise<Value | un
   });
 }
 
-/** Instances that were started since the newest change of more than their number. */
+/** Counts only the instances started since the last change other than scaling. */
 function appProgress(app: AppShown, version: string): Progress {
   const { healthChecks = [], labels = {}, tasks = [], versionInfo } = app;
   const since = versionInfo?.lastConfigChangeAt ?? version;
@@ -42,7 +42,7 @@ function appProgress(app: AppShown, version: string): Progress {
   return { done: Math.min(ready.length, total), total, version: app.version };
 }
 
-/** Undefined before its first check, and without any. */
+/** Returns undefined before the first health check, or if there are no health checks. */
 export function isHealthy({ healthCheckResults = [] }: TaskShown): boolean | undefined {
   return healthCheckResults.length === 0 ? undefined : healthCheckResults.every(({ alive }) => alive);
 }

@@ -1,4 +1,4 @@
-// `tepui service run`: an app out of flags, which are those of `tepui run`.
+// `tepui service run`: builds an app definition from the same flags as `tepui run`.
 import type { Command } from "commander";
 import type { PublishedPort } from "../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../frameworks/services/core/spec.ts";
@@ -21,18 +21,18 @@ import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work
 
 const INSTANCES_MAX = 1_000_000;
 
-/** Of containers that docker only watches, others are usual: here each change waits until its instances are healthy. */
+/** The defaults differ from Docker's because every deployment waits for its instances to become healthy. */
 const SERVICE_HEALTH: readonly Setting[] = [
   {
     flags: "--health-interval <time>",
-    description: "between two checks, as in 30s or 1m30s",
+    description: "time between health checks, such as 30s or 1m30s",
     default: 5,
     defaultText: "5s",
     parse: parseSeconds,
   },
   {
     flags: "--health-start-period <time>",
-    description: "for which failures do not count after the start, until a check succeeds",
+    description: "grace period after the start in which failures are ignored, until a check succeeds",
     default: 30,
     defaultText: "30s",
     parse: parseSeconds,
@@ -40,38 +40,45 @@ const SERVICE_HEALTH: readonly Setting[] = [
 ];
 
 const settings: readonly Setting[] = [
-  { flags: "--name <name>", description: "name of the service, or its path, as in shop/web" },
+  { flags: "--name <name>", description: "service name or path, such as shop/web" },
   {
     flags: "-n, --instances <n>",
-    description: "how many run at any time",
-    defaultText: "1, or as many as run by now",
+    description: "number of instances",
+    defaultText: "1, or the current count of an existing service",
     parse: wholeNumber(0, INSTANCES_MAX),
   },
-  { flags: "--image <image>", description: "image, as Docker names it" },
-  { flags: "--cpus <n>", description: "CPUs of each instance", default: 0.1, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory of each; megabytes", default: 128, parse: positiveNumber },
+  { flags: "--image <image>", description: "Docker image name" },
+  { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
   ...portSettings,
   {
     flags: "--ingress",
     description:
-      "publish the agent's port of -p through the ingress (deploy it once: tepui ingress --everywhere)",
+      "publish the host port of -p through the ingress (deploy it once with tepui ingress --everywhere)",
   },
   {
     flags: "--health-path <path>",
-    description: "an instance is well as long as it answers a GET of this with 200 to 399, at its first port",
+    description: "HTTP health check: GET this path on the first port; status 200 to 399 means healthy",
   },
   ...healthSettings.map((setting) => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting),
-  // An app cannot say what its instances are called for themselves.
+  // App definitions cannot set a hostname.
   ...containerSettings.filter(({ flags }) => !flags.startsWith("--hostname")),
-  { flags: "-u, --user <user>", description: "user to run as, of the image or else of the agent" },
-  { flags: "--role <role>", description: "role to take offers for", defaultText: "that of the services" },
-  { flags: "--dry-run", description: "say what would change, and change nothing" },
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as; looked up in the image, or on the agent if there is no image",
+  },
+  {
+    flags: "--role <role>",
+    description: "role to receive offers for",
+    defaultText: "the --mesos-role of tepui services",
+  },
+  { flags: "--dry-run", description: "show the changes without applying them" },
   ...followSettings,
   ...serviceSettings,
   jsonSetting,
 ];
 
-/** A change waits for the first good answer. */
+/** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
 interface RunFlags extends FollowFlags, PortFlags, WorkFlags, HealthFlags {
@@ -86,11 +93,11 @@ interface RunFlags extends FollowFlags, PortFlags, WorkFlags, HealthFlags {
 export function addRun(parent: Command): void {
   const command = parent
     .command("run")
-    .description("keep a number of instances running; said again, it rolls the changes through")
+    .description("start a service, or replace the definition of an existing one in a rolling update")
     .usage("--name NAME [options] -- COMMAND [ARGUMENT …]")
     .argument(
       "[command...]",
-      "one word: a shell command line; several: a program and its arguments; none: what the image says",
+      "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
   withSettings(command, settings)
     .hook("preAction", (_, action) => {
@@ -101,16 +108,14 @@ export function addRun(parent: Command): void {
 
 async function run(words: readonly string[], flags: RunFlags, command: Command): Promise<void> {
   const { name, image } = flags;
-  if (name === undefined) return command.error("error: give it a --name");
+  if (name === undefined) return command.error("error: --name is required");
   if (words.length === 0 && image === undefined) {
-    return command.error(
-      "error: missing required argument 'command'; only an --image may have one of its own",
-    );
+    return command.error("error: missing required argument 'command'; it is optional only with --image");
   }
   const slip = slipIn(flags);
   if (slip !== null) return command.error(`error: ${slip}`);
   if (flags.network === "none")
-    return command.error("error: a service has a network: host, bridge or a CNI network");
+    return command.error("error: services do not support --network none; use host, bridge or a CNI network");
   await applyItems([{ kind: "app", body: { ...appOf(name, words, flags) }, place: "--name" }], flags);
 }
 
@@ -130,7 +135,7 @@ export function appOf(name: string, words: readonly string[], flags: RunFlags): 
   };
 }
 
-/** Ports of the agent: `$PORT0` and those after it say which. */
+/** Uses host ports, which the task reads from `$PORT0`, `$PORT1` and so on. */
 function onHost(flags: RunFlags): Partial<App> {
   const { publish = [] } = flags;
   const mounts = mountsOf(flags);

@@ -1,4 +1,4 @@
-// What of the services' answers the commands look at.
+// The parts of the services API's responses that the CLI reads.
 
 export interface Deployed {
   readonly deploymentId: string;

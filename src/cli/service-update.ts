@@ -28,16 +28,16 @@ export function addUpdate(parent: Command): void {
   // Plain options, not settings: a TEPUI_* variable must not change a field that the command line does not name.
   const command = parent
     .command("update")
-    .description("change the named fields of an app and keep all others")
-    .argument("<name>", "as in shop/web")
+    .description("change the given fields of an app and keep all others")
+    .argument("<name>", "service name, such as shop/web")
     .argument("[command...]", "after --: a new shell command line, or a program and its arguments")
     .option("--image <image>", "new image")
-    .option("--cpus <n>", "CPUs of each instance", positiveNumber)
-    .option("--mem <mb>", "memory of each instance; megabytes", positiveNumber)
-    .option("-e, --env <name=value>", "set a variable; repeatable", addPair)
-    .option("--env-rm <name>", "remove a variable; repeatable", addName)
-    .option("--label <name=value>", "set a label; repeatable", addPair)
-    .option("--label-rm <name>", "remove a label; repeatable", addName);
+    .option("--cpus <n>", "CPUs per instance", positiveNumber)
+    .option("--mem <mb>", "memory per instance in MB", positiveNumber)
+    .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
+    .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
+    .option("--label <name=value>", "set a label; can be repeated", addPair)
+    .option("--label-rm <name>", "remove a label; can be repeated", addName);
   withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
 
@@ -60,11 +60,11 @@ async function update(
   const client = await servicesClient(flags);
   const id = absolutePath(name);
   const spec = (await situationOf(client)).wanted.specs.get(id);
-  if (spec === undefined) throw new NotFoundError(`no service is called ${id}; see tepui service ls`);
+  if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changesOf(spec.definition, argv, flags);
   if (Object.keys(changes).length === 0)
-    return command.error("error: name a field to change, such as --image");
+    return command.error("error: specify a field to change, such as --image");
   const { version: _version, versionInfo: _info, cmd, args, ...others } = spec.definition;
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
   const body = { ...others, ...(argv.length === 0 ? given({ cmd, args }) : {}), ...changes };

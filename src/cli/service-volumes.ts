@@ -1,4 +1,4 @@
-// `tepui service volumes`, and what other commands report about the volumes of the services that they delete.
+// `tepui service volumes`, and the reports on retained volumes that other commands print when they delete a service.
 import type { Command } from "commander";
 import type { VolumeView } from "../frameworks/services/api/handlers/volumes.ts";
 import { isResident } from "../frameworks/services/core/spec.ts";
@@ -31,8 +31,7 @@ async function run(
   flags: ServiceFlags & { readonly rm?: boolean },
   command: Command,
 ): Promise<void> {
-  if (flags.rm === true && name === undefined)
-    return command.error("error: --rm needs the name of a service");
+  if (flags.rm === true && name === undefined) return command.error("error: --rm requires a service name");
   const client = await servicesClient(flags);
   const id = absolutePath(name ?? "/");
   const volumes =
@@ -56,14 +55,17 @@ function covers(id: string, service: string): boolean {
   return service === id || isWithin(service, id);
 }
 
-/** Services of an older release delete volumes with their service. @throws RejectedError if that would happen to one of `ids` */
+/**
+ * Older releases delete a service's volumes with the service. @throws RejectedError if that would happen to one of
+ * `ids`
+ */
 export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
   if (ids.length === 0 || (await orNothing(client.get("/v2/volumes"))) !== undefined) return;
   const { wanted } = await situationOf(client);
   for (const [id, spec] of wanted.specs) {
     if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
     throw new RejectedError(
-      `the active services process is of an older release and would delete the volumes of ${id}; ` +
+      `the active services process runs an older release that would delete the volumes of ${id}; ` +
         `upgrade it, or delete the data with: tepui service rm --volumes ${id}`,
     );
   }
@@ -74,8 +76,10 @@ export async function reportRetainedVolumes(client: ServicesClient, ids: readonl
   const list = ids.length === 0 ? undefined : await orNothing(client.get<VolumeList>("/v2/volumes"));
   for (const id of ids) {
     const kept = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
-    for (const volume of kept) tell(`kept ${describe(volume)}`);
+    for (const volume of kept) tell(`retained ${describe(volume)}`);
     if (kept.length === 0) continue;
-    tell(`a service with the same name gets this data back; to delete it: tepui service volumes --rm ${id}`);
+    tell(
+      `a new service with the same name will reuse this data; to delete it, run: tepui service volumes --rm ${id}`,
+    );
   }
 }

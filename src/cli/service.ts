@@ -1,4 +1,4 @@
-// `tepui service`: apps and pods that are kept running, over the services' REST API.
+// `tepui service`: manages long-running apps and pods through the services API.
 import { Command } from "commander";
 import { addApply } from "./service-apply.ts";
 import { addLogs } from "./service-logs.ts";
@@ -10,7 +10,7 @@ import { addVolumes } from "./service-volumes.ts";
 
 export function serviceCommand(): Command {
   const command = new Command("service").description(
-    "keep apps and pods running, change them without a gap, and lead them back",
+    "manage long-running services: deploy, scale, update and roll back",
   );
   addRun(command);
   addUpdate(command);

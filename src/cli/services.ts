@@ -1,4 +1,4 @@
-// `tepui services`: what keeps apps and pods running, with Marathon's REST API.
+// `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
 import { Command } from "commander";
 import { type AllowedHost, readAllowedHosts } from "../contract/page-guard.ts";
 import { defaultSettings, type Feature } from "../frameworks/services/definitions/index.ts";
@@ -18,7 +18,7 @@ const settings: readonly Setting[] = [
   mastersSetting,
   {
     flags: "--listen <host>",
-    description: "address on which the REST API listens; 127.0.0.1 keeps it on this machine",
+    description: "bind address of the REST API; 127.0.0.1 accepts only local connections",
     default: "127.0.0.1",
     parse: parseHost,
   },
@@ -30,23 +30,24 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--hostname <host>",
-    description: "name or address of this machine for the other processes of the services",
-    defaultText: "that on which it listens, or the machine's name",
+    description: "hostname or IP address advertised to the other services processes",
+    defaultText: "the bind address, or this machine's hostname",
     parse: parseHost,
   },
   {
     flags: "--enable-features <list>",
-    description: "features that definitions may use, with commas: gpu_resources, secrets (on by default)",
+    description:
+      "comma-separated features that definitions may use: gpu_resources, secrets (enabled by default)",
     parse: parseFeatures,
   },
   {
     flags: "--disable-features <list>",
-    description: "default features to turn off, unless --enable-features names them: secrets",
+    description: "default features to disable, unless listed in --enable-features: secrets",
     parse: parseFeatures,
   },
   {
     flags: "--mesos-role <role>",
-    description: "role of apps and pods that name none",
+    description: "default role of apps and pods",
     default: defaultSettings.mesosRole,
   },
   ...tlsSettings,
@@ -69,15 +70,17 @@ interface ServicesFlags extends TlsSettings {
 
 export function servicesCommand(): Command {
   const command = new Command("services")
-    .description("keep apps and pods running, with Marathon's REST API; several may run, one is active")
+    .description(
+      "run the scheduler for services and jobs, with Marathon's REST API; if several run, one is active and the others stand by",
+    )
     .addHelpText(
       "after",
-      "\nWho it is to the masters: a login (tepui login), or TEPUI_TOKEN, or TEPUI_PRINCIPAL and TEPUI_SECRET.",
+      "\nIt authenticates to the masters with a saved login (tepui login), TEPUI_TOKEN, or TEPUI_PRINCIPAL and TEPUI_SECRET.",
     );
   return withSettings(command, settings).action(run);
 }
 
-/** Agents have no external volumes. */
+/** Marathon's external_volumes feature is not accepted, because agents do not support it. */
 function parseFeatures(text: string): ReadonlySet<Feature> {
   const names = text
     .split(",")
@@ -88,7 +91,7 @@ function parseFeatures(text: string): ReadonlySet<Feature> {
 
 function featureNamed(name: string): Feature {
   if (name === "secrets" || name === "gpu_resources") return name;
-  throw new Error(`"${name}" is none of: secrets, gpu_resources`);
+  throw new Error(`"${name}" is not one of: secrets, gpu_resources`);
 }
 
 function featuresOf({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {

@@ -1,5 +1,5 @@
-// A command inside a running container, from this side: what it writes comes by the answer of the call that launches it, what it
-// reads goes by a second one, and a third one waits for its exit status. It ends with the first.
+// Client for a nested container session. The launch call streams the output, a second call carries the input, and a
+// third waits for the exit status. The session ends when the launch call is closed.
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
@@ -19,12 +19,12 @@ export interface TerminalWindow {
 export interface SessionOptions {
   /** `host:port` of the agent. */
   readonly agent: string;
-  /** The container and those around it, the outermost first. */
+  /** The ids of the container and its ancestors, outermost first. */
   readonly container: readonly string[];
   readonly command: CommandInfo;
-  /** Null without one. */
+  /** Null if the command has no terminal. */
   readonly terminal: TerminalWindow | null;
-  /** Null: the command reads nothing. */
+  /** Null if the command gets no input. */
   readonly stdin: Readable | null;
   readonly stdout: Writable;
   readonly stderr: Writable;
@@ -32,11 +32,11 @@ export interface SessionOptions {
 
 export interface Session {
   resize(window: TerminalWindow): void;
-  /** Raw status of wait(2); null if it is not known how the command ended. */
+  /** Raw wait(2) status, or null if it is unknown. */
   readonly ended: Promise<number | null>;
 }
 
-/** @throws AgentRefusal if the agent does not launch it */
+/** @throws AgentRejection if the agent rejects the launch */
 export async function startSession(options: SessionOptions): Promise<Session> {
   const { agent, terminal, command, stdin } = options;
   const id = containerId([...options.container, randomUUID()]);
@@ -58,14 +58,16 @@ export async function startSession(options: SessionOptions): Promise<Session> {
   return { resize: (size) => input.resize(size), ended };
 }
 
-/** @param path of the containers that it is in and its own name, the outermost first */
+/** @param path the ids of the container and its ancestors, outermost first */
 export function containerId(path: readonly string[]): ContainerID {
   const around = path.slice(0, -1);
   const value = path.at(-1) ?? "";
   return around.length === 0 ? { value } : { value, parent: containerId(around) };
 }
 
-/** When the container has ended; null if that cannot be told: the agent may have gone. */
+/**
+ * Waits for the container to exit. Returns null if the status is unavailable, for example because the agent is gone.
+ */
 export async function exitStatus(
   agent: string,
   id: ContainerID,
@@ -80,13 +82,13 @@ export async function exitStatus(
   }
 }
 
-/** What is typed into a container, and the size of its terminal, on a connection of its own. */
+/** Sends standard input and terminal size changes to a container over a dedicated connection. */
 export class ContainerInput {
   readonly #request: ClientRequest;
 
   private constructor(request: ClientRequest, id: ContainerID) {
     this.#request = request;
-    // It breaks when the container ends before all is read.
+    // The request fails if the container exits before reading all input.
     this.#request.on("error", () => undefined);
     this.#request.on("response", (answer) => answer.resume());
     this.#write({ type: "CONTAINER_ID", container_id: id });
@@ -105,7 +107,7 @@ export class ContainerInput {
     return this.#request.destroyed;
   }
 
-  /** @param data an empty piece is the end of the input @returns false if the next piece is to wait for `drained` */
+  /** @param data an empty chunk signals EOF @returns false if the next write must wait for `drained` */
   type(data: Uint8Array): boolean {
     return this.#send({ type: "DATA", data: { type: "STDIN", data } });
   }
@@ -141,10 +143,10 @@ async function copyInput(stdin: Readable, input: ContainerInput): Promise<void> 
   input.type(new Uint8Array(0));
 }
 
-/** By the agent, and by us. */
+/** Error codes for a connection closed by the agent or by this process. */
 const CUT_OFF = ["ECONNRESET", "ERR_STREAM_PREMATURE_CLOSE"];
 
-/** @returns false if it was cut off: the agent was stopped */
+/** @returns false if the stream was interrupted, for example because the agent stopped */
 export async function copyOutput(
   answer: IncomingMessage,
   { stdout, stderr }: Pick<SessionOptions, "stdout" | "stderr">,
@@ -153,7 +155,7 @@ export async function copyOutput(
   try {
     for await (const bytes of answer) {
       const records = decoder.push(bytes as Uint8Array);
-      if (!records.ok) throw new Error(`the agent's answer cannot be read: ${records.error}`);
+      if (!records.ok) throw new Error(`invalid response from the agent: ${records.error}`);
       for (const record of records.value) {
         const io = decodeProtobuf(messageTypes.AgentProcessIO, record);
         const data = io.ok ? io.value.data : undefined;

@@ -1,38 +1,41 @@
-// From what stands in a flag, the environment or a settings file to the value of a setting: blanks around it, capitals and
-// the several words for yes and no make no difference.
+// Parses setting values from flags, environment variables and settings files. Tolerates surrounding whitespace, any
+// letter case, and the common spellings of true and false.
 import { InvalidArgumentError, Option } from "commander";
 import { variableOf } from "./setting-variables.ts";
 
 export interface Setting {
-  /** `--data-dir <path>`, or `--once` for a switch. */
+  /** `--data-dir <path>`, or `--once` for a boolean flag. */
   readonly flags: string;
   readonly description: string;
   /** The long name in earlier releases. It still works as a flag, a variable and a key in a settings file. */
   readonly formerName?: string;
-  /** Its environment variable, where another command's setting has the usual one. */
+  /** Overrides the environment variable, if another command's setting already uses the default name. */
   readonly variable?: string;
   readonly default?: string | number | boolean | readonly string[];
-  /** What the default is called in the help where its value says too little. */
+  /** Describes the default in the help, in place of its value. */
   readonly defaultText?: string;
   readonly choices?: readonly string[];
-  /** Of a list: for each part. */
+  /** For a list, called for each element. */
   readonly parse?: (text: string, before: unknown) => unknown;
-  /** A list: given several times, or once with this between its parts. */
+  /** Makes the setting a list: the flag can be repeated, or its value split at this separator. */
   readonly separator?: "," | ";";
-  /** One text with this between its parts; a settings file may have them as a JSON list. */
+  /**
+   * The value is one string whose parts are joined by this character. A settings file may give the parts as a JSON
+   * array.
+   */
   readonly joint?: "," | ";" | "|";
   /**
-   * The value may stand in a file, as with Mesos' flags: `file:///path`, or a path that begins with a slash or a dot; in
-   * lines or as JSON. "json": there is no other form, so that whatever is no JSON is a path.
+   * The value may be read from a file, as with Mesos' flags: `file:///path`, or a path that starts with a slash or a
+   * dot. The file contains lines or JSON. With "json", any value that is not JSON is a path.
    */
   readonly file?: "lines" | "json";
-  /** The value may be an object where it stands in a settings file. */
+  /** The value may be a JSON object in a settings file. */
   readonly isJson?: true;
-  /** It says which cluster is called: as whom, a login tells (logins.ts). */
+  /** The value is the masters of the target cluster, which selects the saved login. */
   readonly isCalled?: true;
 }
 
-/** With what turns its text into its value, but for one that may stand in a file: see values-in-files.ts. */
+/** Creates the option with its parser. Settings that may be read from a file are parsed later, in file-values.ts. */
 export function optionOf(setting: Setting): Option {
   const option = new Option(setting.flags, describedIn(setting));
   option.env(setting.variable ?? variableOf(setting.flags, longName(setting), process.env));
@@ -52,7 +55,7 @@ export function formerOptionOf(setting: Setting): Option | undefined {
   }).hideHelp();
 }
 
-/** Where a default is no value, commander's help leaves out what it is called. */
+/** Commander's help omits the default's description if there is no default value. */
 function describedIn({ description, default: value, defaultText }: Setting): string {
   return value !== undefined || defaultText === undefined
     ? description
@@ -72,13 +75,15 @@ function parserOf(setting: Setting): Setting["parse"] {
   return setting.parse ?? (/[<[]/.test(setting.flags) ? wholeLine : undefined);
 }
 
-/** A folder whose name ends with a carriage return is nobody's wish. */
+/** Rejects a trailing line break, which would otherwise end up in a directory name, for example. */
 function wholeLine(text: string): string {
   if (!/[\r\n]$/.test(text)) return text;
-  throw new InvalidArgumentError("It ends with a line break: has its file the line ends of Windows?");
+  throw new InvalidArgumentError(
+    "It ends with a line break. Check whether it comes from a file with Windows line endings.",
+  );
 }
 
-/** The default goes once a part is given. */
+/** The first explicit element replaces the default list. */
 function partsBefore(setting: Setting, before: unknown): readonly unknown[] {
   return before === setting.default || !Array.isArray(before) ? [] : before;
 }
@@ -89,7 +94,7 @@ function partsOf({ separator = ",", parse, file, ...setting }: Setting, text: st
     .map((part) => part.trim())
     .filter((part) => part !== "");
   if (parts.length === 0 && setting.default !== undefined)
-    throw new InvalidArgumentError("It names nothing.");
+    throw new InvalidArgumentError("It must not be empty.");
   return parse === undefined || file !== undefined ? parts : parts.map((part) => parse(part, undefined));
 }
 
@@ -116,13 +121,13 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** For settings that stay texts. @throws as `read` does if the text is none */
+/** Validates a setting that stays a string. @throws the error of `read` */
 export function checked(text: string, read: (text: string) => unknown): string {
   read(text);
   return text;
 }
 
-/** A whole number within bounds. */
+/** Creates a parser for an integer in an inclusive range. */
 export function wholeNumber(low: number, high: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -131,7 +136,7 @@ export function wholeNumber(low: number, high: number): (text: string) => number
   };
 }
 
-/** A number greater than 0, with at most three decimals: Mesos' resources know no more. */
+/** Parses a number greater than 0 with at most three decimals, the precision of Mesos' scalar resources. */
 export function positiveNumber(text: string): number {
   const value = Number(text);
   if (/^\s*\d+(\.\d{1,3})?\s*$/.test(text) && value > 0) return value;

@@ -4,7 +4,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 interface Renamed {
   readonly variable: string;
-  /** Whether the variable of earlier releases, with this text, is meant for the flag. */
+  /** Whether the old variable, given its value, is meant for this flag. */
   readonly keepsOldName: (text: string, environment: Environment) => boolean;
 }
 
@@ -12,7 +12,7 @@ const isSwitch = (text: string): boolean => /^\s*(|1|0|true|false|yes|no|y|n|on|
 const isOutsideJob = (_text: string, environment: Environment): boolean =>
   environment.TEPUI_JOB === undefined;
 
-/** By the flag as its setting declares it. */
+/** Keyed by the setting's `flags`. */
 const RENAMED: Readonly<Record<string, Renamed>> = {
   // TEPUI_SECRET is the password of TEPUI_PRINCIPAL.
   "--secret": {

@@ -1,4 +1,4 @@
-// The file of `--config`: settings by their long names, in JSON as people write it. What is wrong is said with its line.
+// Reads the `--config` file: lenient JSON with the settings' long names as keys. Errors include the line number.
 import { InvalidArgumentError } from "commander";
 import { linesOfFields, parseLenientJson } from "../host/lenient-json.ts";
 import { pathOf, readText } from "../host/text-files.ts";
@@ -7,8 +7,8 @@ import { longName, messageOf, optionOf, type Setting, switchOf } from "./setting
 import { isPlainList, valueInFile } from "./values-in-files.ts";
 
 /**
- * The values of the file's settings, by the names that their options have in the program.
- * @throws Error that names the file and, where one is to blame, the line
+ * Returns the file's values, keyed by the options' attribute names.
+ * @throws Error with the file name and, if known, the line
  */
 export async function readSettingsFile(
   path: string,
@@ -16,18 +16,18 @@ export async function readSettingsFile(
 ): Promise<ReadonlyMap<string, unknown>> {
   const file = pathOf(path);
   const text = await readText(file).catch((error: unknown) => {
-    throw new Error(`the settings file cannot be read: ${messageOf(error)}`);
+    throw new Error(`cannot read the settings file: ${messageOf(error)}`);
   });
   const fields = await parseLenientJson(text, file);
   if (typeof fields !== "object" || fields === null || Array.isArray(fields))
-    throw new Error(`${file} holds no JSON object`);
+    throw new Error(`${file} must contain a JSON object`);
   const lines = linesOfFields(text);
   const values = new Map<string, unknown>();
   for (const [name, value] of Object.entries(fields)) {
     try {
       const setting = settingOf(name, settings);
       const key = optionOf(setting).attributeName();
-      if (values.has(key)) throw new Error(`"${longName(setting)}" is there twice`);
+      if (values.has(key)) throw new Error(`"${longName(setting)}" is set more than once`);
       if (value !== null) values.set(key, await readValue(setting, value));
     } catch (error) {
       const line = lines.get(name);
@@ -37,7 +37,7 @@ export async function readSettingsFile(
   return values;
 }
 
-/** `data_dir`, `dataDir` and `--data-dir` are `data-dir`. */
+/** Accepts `data_dir`, `dataDir` and `--data-dir` for `data-dir`. */
 function settingOf(name: string, settings: readonly Setting[]): Setting {
   const plain = name
     .trim()
@@ -50,7 +50,7 @@ function settingOf(name: string, settings: readonly Setting[]): Setting {
   const known = settings.map(longName);
   const near = nearestOf(plain, known);
   const hint = near === null ? "" : `did you mean "${near}"? `;
-  throw new Error(`unknown setting "${name}"; ${hint}known are ${known.join(", ")}`);
+  throw new Error(`unknown setting "${name}"; ${hint}valid settings: ${known.join(", ")}`);
 }
 
 async function readValue(setting: Setting, value: unknown): Promise<unknown> {
@@ -69,14 +69,14 @@ async function readValue(setting: Setting, value: unknown): Promise<unknown> {
   }
 }
 
-/** As many as flags would have to be given. */
+/** Converts a JSON value to one string for each equivalent flag. */
 function textsIn(setting: Setting, value: unknown, isList: boolean): readonly string[] {
   if (typeof value !== "object") return [String(value)];
   if (!isPlainList(value)) {
     if (setting.file !== undefined || setting.isJson === true) return [JSON.stringify(value)];
-    throw new InvalidArgumentError("It must be a text or a number.");
+    throw new InvalidArgumentError("It must be a string or a number.");
   }
   if (setting.joint !== undefined) return [value.join(setting.joint)];
   if (isList || setting.separator !== undefined || value.length === 1) return value.map(String);
-  throw new InvalidArgumentError("It takes one value.");
+  throw new InvalidArgumentError("It must be a single value.");
 }

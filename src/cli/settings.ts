@@ -1,5 +1,5 @@
-// Settings of a command: by flag, else by environment variable (TEPUI_…), else by a settings file, else the default.
-// Each is described once; `--help` is made from that.
+// Command settings. In order of precedence, a value comes from a flag, a TEPUI_… environment variable, the settings
+// file or the default. Each setting is declared once, and `--help` is generated from the declaration.
 import { type Command, Option } from "commander";
 import { formerOptionOf, messageOf, optionOf, type Setting, switchOf } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
@@ -7,7 +7,7 @@ import { valueInFile } from "./values-in-files.ts";
 
 export { checked, positiveNumber, type Setting, wholeNumber } from "./setting-values.ts";
 
-/** Adds the settings, `--config`, and what reads environment and files before the command runs. */
+/** Adds the settings and `--config`, and a hook that reads the environment and files before the command runs. */
 export function withSettings(command: Command, settings: readonly Setting[]): Command {
   for (const setting of settings) command.addOption(optionOf(setting));
   for (const option of settings.flatMap((setting) => formerOptionOf(setting) ?? []))
@@ -15,7 +15,7 @@ export function withSettings(command: Command, settings: readonly Setting[]): Co
   command.addOption(
     new Option(
       "--config <file>",
-      "JSON file with settings by their long names, comments allowed; flags and environment win",
+      "JSON settings file keyed by long flag names, comments allowed; flags and environment variables take precedence",
     ).env("TEPUI_CONFIG"),
   );
   command.hook("preAction", async (_, action) => {
@@ -44,7 +44,7 @@ function readFormerNames(command: Command, settings: readonly Setting[]): void {
   }
 }
 
-/** A switch counts as given when its environment variable is there at all; what it says counts. */
+/** Commander turns a boolean flag on if its variable is set at all, so the variable's value is parsed here. */
 function readSwitches(command: Command, settings: readonly Setting[]): void {
   for (const option of settings.map(optionOf)) {
     const name = option.attributeName();

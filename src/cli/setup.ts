@@ -1,4 +1,4 @@
-// `tepui setup`: folders for the machines of a cluster that is closed to strangers, to be copied there as they are.
+// `tepui setup`: generates a ready-to-copy directory for each machine of a secured cluster.
 import { access, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
@@ -29,32 +29,35 @@ interface SetupFlags {
 }
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
-/** Beside the machines' folders: who is called so would get what lies there. */
+/** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
 const TAKEN_NAMES = ["authority", "admin", "machines.json"];
-/** Keys are for one user's eyes. */
+/** Only the owner may read the keys. */
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o700;
 
 export function setupCommand(): Command {
   const command = new Command("setup")
-    .description("make certificates, settings and unit files for the machines of a cluster")
-    .argument("<folder>", "new, and named as the cluster is; one that is there gets further machines");
+    .description("generate certificates, settings and systemd units for the machines of a cluster")
+    .argument(
+      "<dir>",
+      "output directory, whose name becomes the cluster name; use an existing one to add machines",
+    );
   return withSettings(command, [
     {
       flags: "--masters <host>",
-      description: "machines that run masters, also as name=host:port; several with commas",
+      description: "comma-separated master machines, each as host, host:port or name=host:port",
       separator: ",",
       variable: "TEPUI_SETUP_MASTERS",
     },
     {
       flags: "--agents <host>",
-      description: "machines that run agents, in the same form; others can join later (tepui agents invite)",
+      description: "agent machines, in the same format; more can join later (tepui agents invite)",
       separator: ",",
       variable: "TEPUI_SETUP_AGENTS",
     },
     {
       flags: "--renew",
-      description: "make new certificates for the machines that there are; each holds for a year",
+      description: "renew the certificates of all existing machines for one year",
       variable: "TEPUI_SETUP_RENEW",
     },
   ]).action(setup);
@@ -64,13 +67,15 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const folder = resolve(name);
   const cluster = folder.split("/").at(-1) ?? "";
   if (!NAME.test(cluster))
-    throw new Error(`"${cluster}" is no name for a cluster: use letters, digits, dots and dashes`);
+    throw new Error(`invalid cluster name "${cluster}": use letters, digits, dots and dashes`);
   const known = await readPlan(folder);
   const isNew = known.masters.length === 0;
   if (flags.renew === true) {
     if (isNew) throw new Error(`there is nothing to renew in ${folder}`);
     if (flags.masters !== undefined || flags.agents !== undefined)
-      throw new Error("--renew is for the machines that there are: add others without it");
+      throw new Error(
+        "--renew cannot be combined with --masters or --agents; add machines in a separate run",
+      );
     const plan: ClusterPlan = { cluster, ...known, founders: null };
     await renew(folder, plan);
     print(await renewalSteps(name, folder, plan));
@@ -85,7 +90,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     ),
   };
   if (isNew && added.masters.length === 0)
-    throw new Error("a cluster needs masters: name their machines with --masters");
+    throw new Error("a cluster needs at least one master: specify it with --masters");
   const masters = [...known.masters, ...added.masters];
   const agents = [...known.agents, ...added.agents];
   refuseDoubles([...masters, ...agents]);
@@ -113,7 +118,7 @@ async function writeAdminPassword(directory: string): Promise<void> {
   await write(join(directory, "admin"), { password: `${password}\n` });
 }
 
-/** Of a machine's files; its settings may have been changed. */
+/** The files that a renewal replaces. Settings files are left alone because they may have been edited. */
 const RENEWED = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
 
 async function renew(folder: string, plan: ClusterPlan): Promise<void> {
@@ -131,21 +136,21 @@ async function renew(folder: string, plan: ClusterPlan): Promise<void> {
 
 async function renewalSteps(name: string, folder: string, plan: ClusterPlan): Promise<readonly string[]> {
   const copy = (what: "master" | "agent", files: string) => async (machine: Machine) => {
-    // Where it was put at first: since then another process may have come to the machine.
+    // Uses the original install directory. The default may have changed if another process was added to the machine.
     const unit = await readFile(join(folder, machine.name, `tepui-${what}.service`), "utf8").catch(() => "");
     const there = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? folderOn(plan, machine, what);
     return `  scp ${name}/${machine.name}/${files} root@${inScp(machine.address)}:${there}/`;
   };
-  if (isTrial(plan)) return [`Renewed the certificates in ${name}; they are taken up without a restart.`];
+  if (isTrial(plan)) return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
   return [
-    `Renewed the certificates in ${name}. Copy them; they are taken up without a restart:`,
+    `Renewed the certificates in ${name}. Copy them to the machines, where they are reloaded without a restart:`,
     "",
     ...(await Promise.all(plan.masters.map(copy("master", "{tls,raft,services}.{pem,key}")))),
     ...(await Promise.all(plan.agents.map(copy("agent", "tls.*")))),
   ];
 }
 
-/** What the folder has been made for already. */
+/** Reads the machines that the directory already contains. */
 async function readPlan(folder: string): Promise<Pick<ClusterPlan, "masters" | "agents">> {
   try {
     return JSON.parse(await readFile(join(folder, "machines.json"), "utf8"));
@@ -156,7 +161,8 @@ async function readPlan(folder: string): Promise<Pick<ClusterPlan, "masters" | "
     () => true,
     () => false,
   );
-  if (isThere) throw new Error(`${folder} is there, and was not made by tepui setup: name another folder`);
+  if (isThere)
+    throw new Error(`${folder} already exists and was not created by tepui setup: choose another directory`);
   return { masters: [], agents: [] };
 }
 
@@ -164,9 +170,9 @@ async function readPlan(folder: string): Promise<Pick<ClusterPlan, "masters" | "
 function machineOf(text: string, otherwise: string, port: number): Machine {
   const [, name = otherwise, place = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(text.trim()) ?? [];
   if (!NAME.test(name))
-    throw new Error(`"${name}" is no name for a machine: use letters, digits, dots and dashes`);
+    throw new Error(`invalid machine name "${name}": use letters, digits, dots and dashes`);
   if (TAKEN_NAMES.includes(name.toLowerCase()))
-    throw new Error(`"${name}" is no name for a machine: the folder has something else of that name`);
+    throw new Error(`invalid machine name "${name}": the name is reserved`);
   const address = readAddress(place, port);
   if (!address.ok) throw new Error(address.error);
   return { name, address: address.value };
@@ -247,14 +253,14 @@ function nextSteps(
       `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${addressText(machine.address)}`,
   );
   return [
-    `Made ${folder}. Install Tepui on each machine, then start it there:`,
+    `Created ${folder}. Install Tepui on each machine, then start it:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),
     ...(plan.founders === null ? join : []),
     "",
-    `To call the cluster from this shell:  . ${folder}/admin/env`,
-    `Keep ${folder}/authority: whoever has it can pass for every machine.`,
+    `To use the cluster from this shell:  . ${folder}/admin/env`,
+    `Keep ${folder}/authority safe: its CA keys can be used to impersonate any machine.`,
   ];
 }
 
@@ -262,7 +268,7 @@ function isTrial({ masters, agents }: ClusterPlan): boolean {
   return [...masters, ...agents].every(isThisMachine);
 }
 
-/** Where all machines are this one. */
+/** Instructions for a cluster that runs entirely on this machine. */
 function trialSteps(
   folder: string,
   masters: readonly Machine[],
@@ -272,14 +278,14 @@ function trialSteps(
     `  (cd ${folder}/${machine.name}; tepui ${what} --config ${what}.json 2> log & echo $! > pid)`;
   const services = `${SERVICES_VARIABLES} tepui services --config services.json 2> services.log`;
   return [
-    `Made ${folder}, all for this machine. Start it, and call it from this shell:`,
+    `Created ${folder} for a cluster on this machine. To start it and use it from this shell:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),
     ...masters.slice(0, 1).map(({ name }) => `  (cd ${folder}/${name}; ${services} & echo $! >> pid)`),
     `  . ${folder}/admin/env`,
     "",
-    `To end it:  kill $(cat ${folder}/*/pid)`,
+    `To stop it:  kill $(cat ${folder}/*/pid)`,
   ];
 }
 

@@ -1,6 +1,6 @@
-// The settings of a process as everybody sees them who may ask it.
+// Formats a process' settings for its `/flags` endpoint, with credentials masked.
 
-/** Without the user and password that a URL may hold. */
+/** Masks the user and password in URLs. */
 function shown(flags: object): Record<string, string> {
   return Object.fromEntries(
     Object.entries(flags).map(([name, value]) => [
@@ -10,7 +10,7 @@ function shown(flags: object): Record<string, string> {
   );
 }
 
-/** Under names such as Mesos' agents have for theirs: `work_dir`. */
+/** Uses Mesos' snake_case names, such as `work_dir`. */
 export function shownOfAgent(flags: object): Record<string, string> {
   const named = Object.entries(shown(flags)).map(([name, value]): [string, string] => [
     name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
@@ -19,12 +19,12 @@ export function shownOfAgent(flags: object): Record<string, string> {
   return { ...Object.fromEntries(named), ...dockerConfigOf(flags) };
 }
 
-/** Also under those that masters had before: whoever reads these goes on finding them. */
+/** Also includes the camelCase names of earlier releases, for existing clients. */
 export function shownOfMaster(flags: object): Record<string, string> {
   return { ...shownOfAgent(flags), ...shown(flags) };
 }
 
-/** It may be the logins themselves instead of the path of a file with them. */
+/** The value may be inline registry credentials rather than a path. */
 function dockerConfigOf(flags: object): Record<string, string> {
   const text = "dockerConfig" in flags ? String(flags.dockerConfig) : "";
   return text.trim().startsWith("{") ? { docker_config: "***" } : {};

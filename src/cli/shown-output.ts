@@ -1,24 +1,24 @@
-// What a task has written, on its way to our own output: to a file or a pipe byte for byte; on a terminal as text that
-// cannot steer it. Colours stay, for one line each.
+// Sanitizes task output for a terminal, so that it cannot inject control sequences. Colors are preserved but reset at
+// the end of each line. Output to a file or pipe is not sanitized.
 import { StringDecoder } from "node:string_decoder";
 import { visible } from "./terminal.ts";
 
 const ESCAPE = "\u001b";
-/** Select Graphic Rendition: colours and weights, which move nothing. */
+/** Select Graphic Rendition sequences, which set colors and styles but cannot move the cursor. */
 const COLOUR = new RegExp(`(${ESCAPE}\\[[\\d;:]*m)`);
-/** What may be the beginning of one, or of a line's end. */
+/** An incomplete SGR sequence or CRLF at the end of a chunk. */
 const OPEN_END = new RegExp(`${ESCAPE}(\\[[\\d;:]{0,32})?$|\r$`);
 const RESET = `${ESCAPE}[0m`;
-/** Of a line that does not end, so much is shown at a time. Characters. */
+/** Above this many characters, a chunk is printed without holding back an incomplete sequence. */
 const LINE_LENGTH_MAX = 64 * 1024;
 
-/** One for each file of a task: what comes in pieces is put together. */
+/** Use one per file: it reassembles characters and sequences that are split across chunks. */
 export class ShownText {
   readonly #decoder = new StringDecoder("utf8");
-  /** Of a colour that is not there as a whole yet. */
+  /** An incomplete sequence from the previous chunk. */
   #rest = "";
 
-  /** The piece as it may go to a terminal. */
+  /** Returns the sanitized text of a chunk. */
   take(bytes: Uint8Array): string {
     const text = this.#rest + this.#decoder.write(Buffer.from(bytes));
     const open = OPEN_END.exec(text);
@@ -31,7 +31,7 @@ export class ShownText {
   }
 }
 
-/** A carriage return alone would let a line cover the one before: it begins another. */
+/** A lone carriage return could overwrite the line, so it is converted to a newline. */
 export function shownText(text: string): string {
   return text
     .split(/\r?\n|\r/)

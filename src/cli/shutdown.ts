@@ -1,5 +1,5 @@
-// The shutdown of a server process: a signal starts a deadline, at which the process exits whatever it is waiting for. That is
-// safe because every server recovers from a crash at any point.
+// Shuts down a server process. A signal starts a deadline, at which the process exits even if it is still waiting for
+// something. This is safe because every server recovers from a crash at any point.
 import { SHUTDOWN_MS_MAX, SHUTDOWN_STARTING_MS_MAX } from "./limits.ts";
 import { untilStopped } from "./stopping.ts";
 import { tell } from "./terminal.ts";

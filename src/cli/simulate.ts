@@ -1,4 +1,5 @@
-// `tepui simulate`: a simulated cluster behind real ports of this machine, for frameworks in any language, with faults by command.
+// `tepui simulate`: serves a simulated cluster on real local ports, for testing frameworks in any language with
+// injected faults.
 import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { uiFiles } from "../host/ui-files.ts";
@@ -12,26 +13,31 @@ import { untilStopped } from "./stopping.ts";
 import { print, tell } from "./terminal.ts";
 
 const settings: readonly Setting[] = [
-  { flags: "--masters <n>", description: "masters; an odd number", default: 3, parse: wholeNumber(1, 9) },
-  { flags: "--agents <n>", description: "agents", default: 3, parse: wholeNumber(0, 20_000) },
-  { flags: "--cpus <n>", description: "CPUs of each agent", default: 4, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory of each agent, in MB", default: 8_192, parse: positiveNumber },
+  {
+    flags: "--masters <n>",
+    description: "number of masters; should be odd",
+    default: 3,
+    parse: wholeNumber(1, 9),
+  },
+  { flags: "--agents <n>", description: "number of agents", default: 3, parse: wholeNumber(0, 20_000) },
+  { flags: "--cpus <n>", description: "CPUs per agent", default: 4, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per agent in MB", default: 8_192, parse: positiveNumber },
   {
     flags: "--port <p>",
-    description: "port of the first master on 127.0.0.1; the others have the next ones",
+    description: "port of the first master on 127.0.0.1; the others use the following ports",
     default: DEFAULT_PORT,
     parse: parsePort,
   },
   {
     flags: "--speed <n>",
-    description: "how many times faster than real time",
+    description: "simulation speed as a multiple of real time",
     default: 1,
     parse: positiveNumber,
   },
   {
     flags: "--seed <text>",
-    description: "what is drawn follows from it",
-    defaultText: "another one each time",
+    description: "seed for the random number generator",
+    defaultText: "random",
   },
 ];
 
@@ -46,15 +52,15 @@ interface SimulateFlags {
 }
 
 const HELP = `
-Faults are read from standard input, a line each:
+Inject faults by writing them to standard input, one per line:
   leader dies
   agent lost on a3 for 30s
-Tasks are not executed: "sleep 30; exit 1" does that, any other command runs until it is killed.`;
+Tasks are simulated, not executed: "sleep 30; exit 1" fails after 30 seconds, and other commands run until killed.`;
 
 export function simulateCommand(): Command {
   const command = new Command("simulate")
     .description(
-      "simulate a cluster behind real ports, to test frameworks in any language, with faults by command",
+      "run a simulated cluster on real ports, to test frameworks in any language with injected faults",
     )
     .addHelpText("after", HELP);
   return withSettings(command, settings).action(simulate);

@@ -1,4 +1,4 @@
-// The folder of a Spark, and the one jar in it by which it speaks with masters.
+// Installs and removes the Tepui driver jar in a Spark installation.
 import { execFile } from "node:child_process";
 import { copyFile, readdir, rename, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -6,20 +6,20 @@ import { promisify } from "node:util";
 
 const OURS = /^tepui-mesos-.+\.jar$/;
 const OF_MESOS = /^mesos-.+\.jar$/;
-/** Spark takes every `.jar` in its folder. */
+/** Suffix that disables a jar: Spark loads every `.jar` in its jars directory. */
 const SET_ASIDE = ".unused";
 
 export interface SparkSetup {
   readonly jar: string;
-  /** Undefined if an earlier setup has set it aside. */
+  /** The Mesos jar that was disabled. Undefined if an earlier setup already disabled it. */
   readonly replaced?: string;
 }
 
-/** @throws Error if there is none, or none that can run here */
+/** @throws Error if no Spark installation is found */
 export async function findSpark(given: string | undefined): Promise<string> {
   const home = given ?? (process.env.SPARK_HOME || (await pysparkHome()));
   if (home === undefined)
-    throw new Error("no Spark found: name its folder, or install one: pip install pyspark==3.5.*");
+    throw new Error("Spark not found: pass its directory, or install it with: pip install pyspark==3.5.*");
   return resolve(home);
 }
 
@@ -29,15 +29,15 @@ async function pysparkHome(): Promise<string | undefined> {
   return found?.stdout.trim();
 }
 
-/** May be repeated, with a newer driver too. @param driver path of the jar that is to be in it */
+/** Idempotent, and also upgrades an installed driver. @param driver path of the jar to install */
 export async function setUpSpark(home: string, driver: string): Promise<SparkSetup> {
   const { folder, names } = await jarsOf(home);
   const replaced = names.find((name) => OF_MESOS.test(name));
   const before = names.filter((name) => OURS.test(name));
   if (replaced === undefined && before.length === 0)
-    throw new Error(`${home} was built without Mesos, as is every Spark from 4.0 on: take a 3.5`);
+    throw new Error(`${home} was built without Mesos support, which Spark removed in 4.0: use Spark 3.5`);
   const jar = basename(driver);
-  // It counts as a jar when it is whole, and there is never none.
+  // Renames the copy into place before removing the old jar, so that Spark always finds a complete driver.
   const partial = join(folder, `${jar}.partial`);
   await copyFile(driver, partial);
   await rename(partial, join(folder, jar));
@@ -47,7 +47,7 @@ export async function setUpSpark(home: string, driver: string): Promise<SparkSet
   return { jar, replaced };
 }
 
-/** @returns the jar that is back */
+/** @returns the name of the restored Mesos jar */
 export async function restoreSpark(home: string): Promise<string> {
   const { folder, names } = await jarsOf(home);
   const aside = names.find(
@@ -64,6 +64,6 @@ async function jarsOf(home: string): Promise<{ readonly folder: string; readonly
   const folder = join(home, "jars");
   const names = await readdir(folder).catch(() => undefined);
   if (names?.some((name) => name.startsWith("spark-core_")) !== true)
-    throw new Error(`${home} is no folder of a Spark: it should have jars/spark-core_….jar`);
+    throw new Error(`${home} is not a Spark installation: jars/spark-core_….jar is missing`);
   return { folder, names };
 }

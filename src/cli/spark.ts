@@ -1,16 +1,16 @@
-// `tepui spark`: makes an Apache Spark that was built for Mesos run on Tepui, by our drivers in place of the native one.
+// `tepui spark`: replaces the native Mesos driver of an Apache Spark installation with Tepui's.
 import { Command } from "commander";
 import { javaDriver } from "../host/java-driver.ts";
 import { findSpark, restoreSpark, setUpSpark } from "./spark-home.ts";
 import { print } from "./terminal.ts";
 
 export function sparkCommand(): Command {
-  const command = new Command("spark").description("make an Apache Spark 3 run on this cluster");
+  const command = new Command("spark").description("set up Apache Spark 3 to run on Tepui");
   command
     .command("setup")
-    .description("put Tepui's drivers into a Spark, in place of those of Mesos")
-    .argument("[folder]", "of the Spark; left out: SPARK_HOME, or the pyspark of python3")
-    .option("--undo", "put back those of Mesos")
+    .description("replace the Mesos driver of a Spark installation with Tepui's")
+    .argument("[dir]", "Spark's directory; defaults to SPARK_HOME, then to python3's pyspark package")
+    .option("--undo", "restore the Mesos driver")
     .action(setup);
   return command;
 }
@@ -18,12 +18,12 @@ export function sparkCommand(): Command {
 async function setup(folder: string | undefined, flags: { readonly undo?: boolean }): Promise<void> {
   const home = await findSpark(folder);
   if (flags.undo === true) {
-    print(`${home} has Mesos' own driver again: ${await restoreSpark(home)}`);
+    print(`Restored the Mesos driver in ${home}: ${await restoreSpark(home)}`);
     return;
   }
   const { jar, replaced } = await setUpSpark(home, await javaDriver("shaded-protobuf"));
   print([
-    `${home} runs on Tepui now, by ${jar}${replaced === undefined ? "" : ` in place of ${replaced}`}.`,
+    `Installed ${jar}${replaced === undefined ? "" : ` in place of ${replaced}`}. ${home} now runs on Tepui.`,
     `Try it: ${home}/bin/spark-submit --master mesos://127.0.0.1:5050 ${home}/examples/src/main/python/pi.py 10`,
   ]);
 }

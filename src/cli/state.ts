@@ -15,7 +15,7 @@ import { watched, watchSetting } from "./watch.ts";
 const settings: readonly Setting[] = [
   mastersSetting,
   watchSetting,
-  { flags: "--json", description: "everything as one JSON object" },
+  { flags: "--json", description: "print the full state as JSON" },
 ];
 
 const ORDERS_SHOWN_MAX = 10;
@@ -26,7 +26,7 @@ interface StateFlags {
   readonly json?: boolean;
 }
 
-/** Scalars as Mesos writes them: `{"cpus": 2, "mem": 1024, "ports": "[31000-32000]"}`. */
+/** Resources in Mesos' v0 format: `{"cpus": 2, "mem": 1024, "ports": "[31000-32000]"}`. */
 type LegacyResources = Readonly<Record<string, number | string>>;
 
 interface LegacyState {
@@ -61,7 +61,9 @@ interface LegacyTask {
 }
 
 export function stateCommand(): Command {
-  const command = new Command("state").description("show members, leader, agents, frameworks and tasks");
+  const command = new Command("state").description(
+    "show an overview of the cluster: masters, agents, frameworks and tasks",
+  );
   return withSettings(command, settings).action(watched(state));
 }
 
@@ -82,7 +84,7 @@ async function state(flags: StateFlags): Promise<void> {
   if (cluster === null)
     print([
       "",
-      "No leader at the moment: a majority of the masters must be up and reach each other.",
+      "No leader: a majority of the masters must be running and able to reach each other.",
       ...members.flatMap((member) => (member?.impediment ? [`${member.self}: ${member.impediment}.`] : [])),
     ]);
   else {
@@ -91,7 +93,7 @@ async function state(flags: StateFlags): Promise<void> {
   }
 }
 
-/** None from masters of old, nor for those who may not see them. */
+/** Empty if the master is of an older release or access is denied. */
 async function ordersAt(leader: string): Promise<readonly ShownOrder[]> {
   const { status, text } = await request(`http://${leader}/tepui/v1/orders`);
   return status === 200 ? (JSON.parse(text) as { readonly orders: readonly ShownOrder[] }).orders : [];
@@ -99,10 +101,10 @@ async function ordersAt(leader: string): Promise<readonly ShownOrder[]> {
 
 function printOrders(orders: readonly ShownOrder[]): void {
   if (orders.length === 0) return;
-  print(["", "What operators have asked for last", ...orders.slice(-ORDERS_SHOWN_MAX).map(orderText)]);
+  print(["", "Recent operator actions", ...orders.slice(-ORDERS_SHOWN_MAX).map(orderText)]);
 }
 
-/** The leader's own word counts: a follower that has missed a heartbeat may know of none. */
+/** Prefers the leader's own status: a follower that missed a heartbeat may not know the leader. */
 function leadingApi(members: readonly (MasterStatus | null)[]): string | null {
   const leading = members.find((member) => member?.ready === true);
   return leading === undefined || leading === null ? null : leaderApi(leading);
@@ -120,7 +122,7 @@ function printMembers(status: MasterStatus, members: readonly (MasterStatus | nu
   const rows = status.members.map((member, i) => {
     const own = members[i];
     if (own === null || own === undefined)
-      return [member.id, member.apiAddress, "does not answer", "", "", ""];
+      return [member.id, member.apiAddress, "not responding", "", "", ""];
     const numbers = [own.term, own.commitIndex, own.events].map(String);
     return [member.id, member.apiAddress, member.kind === "voter" ? own.role : member.kind, ...numbers];
   });
@@ -135,7 +137,7 @@ function printArchive(member: MasterStatus | null): void {
   if (member?.archive?.kind !== "failing") return;
   const { why, sinceMs, tries } = member.archive;
   const since = new Date(sinceMs).toISOString();
-  print(`The archive of ${member.self}'s log has been failing since ${since}, after ${tries} tries: ${why}`);
+  print(`Log archiving on ${member.self} has been failing since ${since} (${tries} attempts): ${why}`);
 }
 
 function printExpiries(member: MasterStatus | null): void {
@@ -165,7 +167,7 @@ function printCluster(cluster: LegacyState): void {
       ? "completed"
       : framework.connected
         ? "connected"
-        : "away",
+        : "disconnected",
     String(framework.tasks.length),
     String(framework.completed_tasks.length),
   ]);

@@ -1,4 +1,4 @@
-// The answer to GET /tepui/v1/status, as far as the commands read it.
+// The parts of the GET /tepui/v1/status response that the CLI reads.
 
 export interface MasterStatus {
   readonly self: string;
@@ -10,20 +10,23 @@ export interface MasterStatus {
   readonly appliedIndex: number;
   readonly lastIndex: number;
   readonly events: number;
-  /** Absent from masters of old; null before the cluster is founded. */
+  /** Null before the cluster is bootstrapped. Omitted by older masters. */
   readonly clusterId?: string | null;
-  /** Of the group of masters; null while that master knows of none. */
+  /** The Raft group's id, or null if this master does not know it yet. */
   readonly groupId: string | null;
-  /** Why that master does not stand for election; null if it does. Absent from masters of old. */
+  /** Why this master cannot become a candidate, or null if it can. Omitted by older masters. */
   readonly impediment?: string | null;
-  /** Of that master's log. Absent from masters of old. */
+  /** State of this master's log archive. Omitted by older masters. */
   readonly archive?:
     | { readonly kind: "working" }
     | { readonly kind: "failing"; readonly why: string; readonly sinceMs: number; readonly tries: number }
     | null;
-  /** Why strangers may do as they like; null if they may not. Left out by older masters. */
+  /** Why the cluster accepts unauthenticated clients, or null if it is secured. Omitted by older masters. */
   readonly openness?: string | null;
-  /** Certificates and tokens that end soon, with the wall time (ms). Left out by older masters. */
+  /**
+   * Certificates and tokens that expire soon, with the expiry in milliseconds since the epoch. Omitted by older
+   * masters.
+   */
   readonly expiries?: readonly { readonly what: string; readonly name: string; readonly at: number }[];
   readonly members: readonly {
     readonly id: string;

@@ -1,4 +1,4 @@
-// `tepui stop`: ends tasks on their agents. Their frameworks hear that they were killed, and may start others.
+// `tepui stop`: kills tasks through their agents. Their frameworks receive TASK_KILLED and may launch replacements.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { agentCall } from "./client/agent-calls.ts";
@@ -18,10 +18,10 @@ interface StopFlags extends OperatorFlags {
 
 export function stopCommand(): Command {
   const command = new Command("stop")
-    .description("end running tasks, and wait until they have; their frameworks may start others")
-    .argument("<task...>", "its id, its name, or a part of one that no other task has");
+    .description("stop running tasks and wait for them to exit; their frameworks may launch replacements")
+    .argument("<task...>", "task id or name, or a unique part of either");
   return withSettings(command, [
-    { flags: "--now", description: "without the time that each may take to end in good order" },
+    { flags: "--now", description: "kill immediately with SIGKILL, without a grace period" },
     ...operatorSettings.filter(({ flags }) => flags !== "--json"),
   ]).action(stop);
 }
@@ -42,9 +42,9 @@ async function stop(names: readonly string[], flags: StopFlags): Promise<void> {
 }
 
 async function stopOne({ agent, containers, isOver, state }: ClusterTask, signal: number): Promise<void> {
-  if (isOver) throw new Error(`it does not run any more: it is ${state}`);
-  if (agent.address === null) throw new Error("its agent is not there");
-  if (containers.length === 0) throw new Error(`it has no container yet: it is ${state}`);
+  if (isOver) throw new Error(`the task is not running (${state})`);
+  if (agent.address === null) throw new Error("the task's agent is not available");
+  if (containers.length === 0) throw new Error(`the task has no container yet (${state})`);
   const container_id = containerId(containers);
   await Promise.all([
     agentCall(agent.address, { type: "WAIT_CONTAINER", wait_container: { container_id } }),

@@ -1,6 +1,6 @@
-// When a foreground command is to end: Ctrl-C, a supervisor's SIGTERM, or the end of the process that started it.
+// Detects when a foreground command should stop: on Ctrl-C, on SIGTERM, or when its parent process exits.
 
-/** Resolves at the first of SIGINT, SIGTERM, or the loss of the parent's channel. A second Ctrl-C ends at once. */
+/** Resolves on SIGINT, on SIGTERM, or when the IPC channel to the parent closes. A second Ctrl-C exits immediately. */
 export function untilStopped(): Promise<"SIGINT" | "SIGTERM" | "orphaned"> {
   return new Promise((resolve) => {
     process.once("SIGINT", () => {

@@ -8,7 +8,10 @@ import { tell } from "./terminal.ts";
 const STORES_OF_SERVICES = ["marathon", "jobs"];
 const SECRET_HINT = "To set a secret for services and jobs, use: tepui secret set NAME";
 
-/** @param owners of the stores of this name that the user may see @throws Error if the services' store is meant */
+/**
+ * @param owners the owners of the visible stores with this name @throws Error if the user probably means the services'
+ * store
+ */
 export async function checkStoreOwner(
   store: string,
   owners: readonly string[],

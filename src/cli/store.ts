@@ -1,4 +1,4 @@
-// `tepui store`: what frameworks keep in the cluster, for people.
+// `tepui store`: reads and writes the key-value stores in which frameworks persist their state.
 import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { Store, type StoreChange } from "../frameworks/sdk/index.ts";
@@ -14,7 +14,11 @@ import { print, printJson } from "./terminal.ts";
 const PATH = "/tepui/v1/stores";
 
 const settings: readonly Setting[] = [
-  { flags: "--owner <principal>", description: "whose store it is", defaultText: "yours" },
+  {
+    flags: "--owner <principal>",
+    description: "principal that owns the store",
+    defaultText: "your principal",
+  },
   ...operatorSettings,
 ];
 
@@ -43,33 +47,43 @@ interface ShownStore {
 }
 
 export function storeCommand(): Command {
-  const command = new Command("store").description("show and change what frameworks keep in the cluster");
+  const command = new Command("store").description("read and write the cluster's key-value stores");
   withSettings(
     command
       .command("ls")
-      .description("the stores that there are, or what is in one")
+      .description("list the stores, or the keys in one store")
       .argument("[store]")
-      .argument("[prefix]", "how the keys begin")
+      .argument("[prefix]", "list only keys with this prefix")
       .action(list),
     settings,
   );
   withSettings(
-    command.command("get").description("show a value").argument("<store>").argument("<key>").action(get),
+    command
+      .command("get")
+      .description("print the value of a key")
+      .argument("<store>")
+      .argument("<key>")
+      .action(get),
     settings,
   );
   withSettings(
     command
       .command("put")
-      .description("set a value")
+      .description("set the value of a key")
       .argument("<store>")
       .argument("<key>")
-      .argument("[value]", "left out: from standard input")
+      .argument("[value]", "read from standard input if omitted")
       .action(put),
     [
-      { flags: "--secret", description: "encrypt it, and ask for it: a flag could be seen by others" },
+      {
+        flags: "--secret",
+        description:
+          "encrypt the value, and read it from a prompt or standard input because other users can see arguments",
+      },
       {
         flags: "--expect <version>",
-        description: "only if the key has this version; 0: only if there is none",
+        description:
+          "write only if the key has this version (compare-and-swap); 0 means that the key must not exist",
         parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
       },
       ...settings,
@@ -82,9 +96,9 @@ export function storeCommand(): Command {
   withSettings(
     command
       .command("watch")
-      .description("show each change as it comes, one a line, as JSON")
+      .description("stream changes as JSON, one per line")
       .argument("<store>")
-      .argument("[prefix]", "how the keys begin")
+      .argument("[prefix]", "watch only keys with this prefix")
       .action(watch),
     settings,
   );
@@ -104,7 +118,7 @@ async function list(store: string | undefined, prefix: string | undefined, flags
       `${version}`,
       secret === true ? "secret" : `${value.length}`,
     ]);
-    print(rows.length === 0 ? "There is nothing" : table(["KEY", "VERSION", "CHARACTERS"], rows));
+    print(rows.length === 0 ? "No keys found." : table(["KEY", "VERSION", "CHARACTERS"], rows));
   }
 }
 
@@ -119,7 +133,7 @@ async function listStores(flags: StoreFlags): Promise<void> {
   const stores = await visibleStores(flags);
   const wanted = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
   if (flags.json === true) printJson(wanted);
-  else if (wanted.length === 0) print("There are none");
+  else if (wanted.length === 0) print("No stores found.");
   else {
     const rows = wanted.map(({ owner, name, keys, characters }) => [name, owner, `${keys}`, `${characters}`]);
     print(table(["STORE", "OWNER", "KEYS", "CHARACTERS"], rows));
@@ -128,15 +142,17 @@ async function listStores(flags: StoreFlags): Promise<void> {
 
 async function get(store: string, key: string, flags: StoreFlags): Promise<void> {
   const [entry] = await entriesOf(store, { key }, flags);
-  if (entry === undefined) throw new Error(`there is no ${key} in ${store}`);
-  if (entry.hidden === true) throw new Error(`${key} is a secret that only its owner sees`);
+  if (entry === undefined) throw new Error(`key ${key} not found in store ${store}`);
+  if (entry.hidden === true) throw new Error(`${key} is a secret; only its owner can read it`);
   if (flags.json === true) printJson(entry);
   else process.stdout.write(`${process.stdout.isTTY ? shownText(entry.value) : entry.value}\n`);
 }
 
 async function put(store: string, key: string, given: string | undefined, flags: PutFlags): Promise<void> {
   if (flags.secret === true && given !== undefined)
-    throw new Error("leave the secret out: it is asked for, or read from standard input");
+    throw new Error(
+      "do not pass a secret as an argument: type it at the prompt or pipe it to standard input",
+    );
   if (flags.owner === undefined) {
     const owners = (await visibleStores(flags))
       .filter(({ name }) => name === store)
@@ -167,7 +183,7 @@ async function change(store: string, wanted: StoreChange, flags: StoreFlags): Pr
   if (done.ok) {
     if (flags.json === true) printJson(done.value);
   } else if (done.error.kind === "too-large") throw new Error(done.error.message);
-  else throw new Error(`${done.error.keys.join(", ")}: another version than expected`);
+  else throw new Error(`${done.error.keys.join(", ")}: version mismatch`);
 }
 
 function storeOf(name: string, { master, owner, timeout }: StoreFlags): Store {

@@ -1,15 +1,15 @@
-// Columns of text, as wide as their widest cell.
+// Formats text tables. Each column is as wide as its widest cell.
 import { cellText, headText, isColoured } from "./colours.ts";
 import { type Line, Painted, visible } from "./terminal.ts";
 
 const CELL_CHARACTERS_MAX = 40;
 
-/** Of commands and the like, as much as a cell should have. */
+/** Truncates long text, such as a command line, to fit a cell. */
 export function shortened(text: string): string {
   return text.length > CELL_CHARACTERS_MAX ? `${text.slice(0, CELL_CHARACTERS_MAX - 1)}…` : text;
 }
 
-/** A line for the headers and one for each row. */
+/** Returns the header line and one line per row. */
 export function table(headers: readonly string[], rows: readonly (readonly string[])[]): readonly Line[] {
   const shown = rows.map((row) => row.map(visible));
   const widths = headers.map((header, i) =>

@@ -1,4 +1,4 @@
-// What a task writes, copied from its agent to our own stdout and stderr as it comes.
+// Streams a task's output from its agent to this process' stdout and stderr.
 import type { Offer, SandboxAddress } from "../frameworks/sdk/index.ts";
 import { addressText } from "../kernel/address.ts";
 import { CopiedFile } from "./copied-file.ts";
@@ -6,7 +6,7 @@ import { tell } from "./terminal.ts";
 
 const OUTPUT_POLL_MS = 200;
 
-/** Copies what the task writes to our own stdout and stderr while it runs, and the rest at its end. */
+/** Polls the task's output while it runs, and copies the rest when it exits. */
 export class TaskOutput {
   private readonly taskId: string;
   private sandbox: SandboxAddress | undefined;
@@ -14,10 +14,10 @@ export class TaskOutput {
   private wake: () => void = () => undefined;
   private over = false;
   private readonly files: readonly CopiedFile[];
-  /** Why the agent could not be reached the last time; null if it answered. */
+  /** The last connection error, or null if the agent responded. */
   private unreached: string | null = null;
 
-  /** @param hasTerminal then somebody else shows its `stdout` */
+  /** @param hasTerminal if true, stdout is skipped because the attached terminal shows it */
   constructor(taskId: string, hasTerminal = false) {
     this.taskId = taskId;
     const stderr = new CopiedFile("stderr", process.stderr, true);
@@ -44,10 +44,10 @@ export class TaskOutput {
     await this.following;
     await this.copy();
     if (this.unreached === null) return;
-    tell(`what the task wrote is on its agent, which cannot be reached from here (${this.unreached})`);
+    tell(`cannot fetch the task's output: its agent is not reachable from this machine (${this.unreached})`);
   }
 
-  /** One copy at a time, so that nothing is written twice. */
+  /** Copies run sequentially so that no output is duplicated. */
   private async poll(): Promise<void> {
     while (!this.over) {
       await this.copy();
@@ -71,7 +71,7 @@ export class TaskOutput {
       for (const file of this.files) await file.copy(this.sandbox);
       this.unreached = null;
     } catch (error) {
-      // The agent is away: the next poll, or the end, copies the rest.
+      // The agent is unreachable. The next poll or `finish` copies the rest.
       this.unreached = error instanceof Error && "code" in error ? error.message : null;
     }
   }

@@ -1,25 +1,24 @@
-// Where text meets the terminal: everything that a command prints goes through here, line by line, so that names which
-// frameworks and tasks chose for themselves can neither steer the terminal nor look like other lines. Only what a task
-// writes passes as it is.
+// Terminal output. Commands print everything through this module, line by line, so that names chosen by frameworks and
+// tasks cannot inject control sequences or forge lines. Only task output bypasses it.
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Interface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
 
-/** An emoji, which may be joined of several by characters that cannot be seen. */
+/** An emoji, which may be a sequence joined by zero-width characters. */
 const EMOJI = "\\p{ExtPict}[\\p{EMod}\\ufe0f]?(?:\\u200d\\p{ExtPict}[\\p{EMod}\\ufe0f]?)*";
-/** Characters that a terminal obeys, that reorder what stands beside them, or that cannot be seen. */
+/** Control, bidirectional and invisible characters. */
 const UNSEEN = "[\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}\\p{Bidi_Control}\\p{Default_Ignorable_Code_Point}]";
 const EMOJI_OR_UNSEEN = new RegExp(`(${EMOJI})|${UNSEEN}`, "gu");
 const PLAIN = /^[ -~]*$/;
 
-/** The text on one line with everything in it to be seen: an escape character as `\u001b`. */
+/** Escapes line breaks and control and invisible characters, for example ESC as `\u001b`. */
 export function visible(text: string): string {
   return PLAIN.test(text)
     ? text
     : text.replace(EMOJI_OR_UNSEEN, (found, emoji?: string) => emoji ?? codes(found));
 }
 
-/** As JSON writes them. */
+/** Formats as JSON escape sequences. */
 function codes(text: string): string {
   return text
     .split("")
@@ -27,7 +26,7 @@ function codes(text: string): string {
     .join("");
 }
 
-/** A line with colours of ours, whose text was made visible before. */
+/** A line with Tepui's own colors, whose text is already escaped. */
 export class Painted {
   readonly text: string;
 
@@ -38,7 +37,7 @@ export class Painted {
 
 export type Line = string | Painted;
 
-/** One line, or each of several; on standard output unless told otherwise. */
+/** Prints one or more lines, by default to standard output. */
 export function print(lines: Line | readonly Line[], out: NodeJS.WritableStream = process.stdout): void {
   const all = typeof lines === "string" || lines instanceof Painted ? [lines] : lines;
   write(all.map((line) => `${line instanceof Painted ? line.text : visible(line)}\n`).join(""), out);
@@ -46,7 +45,7 @@ export function print(lines: Line | readonly Line[], out: NodeJS.WritableStream 
 
 const gathering = new AsyncLocalStorage<string[]>();
 
-/** What is printed on standard output by that, instead of printing it. */
+/** Runs the action and returns its standard output instead of printing it. */
 export async function gathered(action: () => Promise<void>): Promise<string> {
   const parts: string[] = [];
   await gathering.run(parts, action);
@@ -59,7 +58,7 @@ function write(text: string, out: NodeJS.WritableStream): void {
   else parts.push(text);
 }
 
-/** The value as JSON that says the same and has nothing in it that a terminal obeys. */
+/** Prints a value as JSON, with control characters escaped. */
 export function printJson(value: unknown, options: JsonOptions = {}): void {
   const { replacer, indent = 2 } = options;
   write(`${inJson(JSON.stringify(value, replacer, indent))}\n`, process.stdout);
@@ -71,41 +70,41 @@ export interface JsonOptions {
   readonly indent?: number;
 }
 
-/** Of JSON only strings can hold what is escaped, and there the escape means the character. */
+/** In JSON, such characters occur only in strings, where escaping does not change the value. */
 function inJson(json: string): string {
   return json.split("\n").map(visible).join("\n");
 }
 
-/** What happens meanwhile, or went wrong, on standard error. */
+/** Prints a progress or error message to standard error. */
 export function tell(line: string): void {
   print(`tepui: ${line}`, process.stderr);
 }
 
-/** What somebody is to answer on the same line. */
+/** Prints a prompt without a trailing newline. */
 export function prompt(question: string): void {
   process.stderr.write(visible(question));
 }
 
-/** The same while a task has the terminal, which may be in the middle of a line, and then begins one. */
+/** Prints a notice on its own line while a task controls the terminal and may be in the middle of a line. */
 export function tellBetween(line: string): void {
   process.stderr.write("\r\n");
   tell(line);
   process.stderr.write("\r");
 }
 
-/** A line in place of the one before, on a terminal that is wide enough or not. */
+/** Overwrites the current line, truncating the text to the terminal's width. */
 export function printOver(out: NodeJS.WriteStream, line: string): void {
   const columns = out.columns > 1 ? out.columns - 1 : undefined;
   out.write(`\r\u001b[2K${visible(line).slice(0, columns)}`);
 }
 
-/** What was gathered: on a terminal in place of what was shown before, elsewhere after it. */
+/** Prints captured output. On a terminal it replaces the previous screen; otherwise it is appended. */
 export function showAnew(text: string): void {
   const { stdout } = process;
   stdout.write(stdout.isTTY ? inPlace(text, stdout.rows, stdout.columns) : text);
 }
 
-/** From the upper left corner on, as much as there is room for; 0 where a terminal does not know its size. */
+/** Renders text from the top left corner, truncated to the screen. A size of 0 means unknown. */
 export function inPlace(text: string, rows: number, columns: number): string {
   const lines = text.trimEnd().split("\n");
   const shown: string[] = [];
@@ -121,7 +120,7 @@ export function inPlace(text: string, rows: number, columns: number): string {
   return `\u001b[H${shown.map((line) => `${line}\u001b[K\n`).join("")}\u001b[J`;
 }
 
-/** Takes away what somebody has begun to type. */
+/** Clears partially typed input. */
 export function emptyLine(lines: Interface): void {
   lines.write(null, { ctrl: true, name: "u" });
 }

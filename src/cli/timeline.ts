@@ -1,9 +1,9 @@
-// What happened when, for the end of `tepui up`'s example: one line each, milliseconds since the start.
+// The timeline printed after the example job of `tepui up`: one line per event, with the time since the start.
 
 export interface Timeline {
-  /** Only the first call with a key counts, so that "first offer" may be noted at every offer. */
+  /** Only the first call for a key is recorded, so "first offer" can be noted on every offer. */
   note(key: string, text: string): void;
-  /** Milliseconds between two notes; undefined while one is missing. */
+  /** Milliseconds between two events, or undefined if either is missing. */
   between(from: string, to: string): number | undefined;
   lines(): readonly string[];
 }

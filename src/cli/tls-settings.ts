@@ -1,4 +1,4 @@
-// TLS of the API, of masters and agents alike.
+// TLS settings for the HTTP APIs of masters and agents.
 import type { ApiTls } from "../host/tls/api-tls.ts";
 import type { Setting } from "./settings.ts";
 
@@ -13,23 +13,23 @@ export const tlsSettings: readonly Setting[] = [
   {
     flags: "--tls-cert <file>",
     description:
-      "certificate for HTTPS, PEM, with every name and address by which it is called; renewed files are taken up within 10 s",
+      "PEM certificate for HTTPS, valid for every name and address that clients use; reloaded within 10 seconds of a change",
   },
-  { flags: "--tls-key <file>", description: "key of that certificate, PEM" },
+  { flags: "--tls-key <file>", description: "PEM private key for --tls-cert" },
   {
     flags: "--tls-ca <file>",
-    description: "certificate of the authority that signs masters, agents and clients, PEM",
+    description: "PEM certificate of the CA that signs the certificates of masters, agents and clients",
   },
   {
     flags: "--tls-optional",
-    description: "serve plain HTTP on the same port as well, while clients change over",
+    description: "also accept plain HTTP on the same port, while clients migrate to HTTPS",
   },
 ];
 
 export const signerSetting: Setting = {
   flags: "--tls-ca-key <file>",
   description:
-    "key of that authority, PEM: this master signs certificates for agents that were invited (tepui agents invite)",
+    "PEM private key of the CA; lets this master sign certificates for invited agents (tepui agents invite)",
 };
 
 export function apiTlsOf({ tlsCert, tlsKey, tlsCa, tlsOptional }: TlsSettings): ApiTls {

@@ -1,4 +1,5 @@
-// `tepui tokens`: what callers show instead of a secret. The cluster keeps their hashes; a token itself is shown once.
+// `tepui tokens`: manages API tokens. The cluster stores only their hashes, so a token is printed only when it is
+// created.
 import { Command } from "commander";
 import { CALLER_ROLES } from "../access/callers.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
@@ -33,46 +34,45 @@ interface CreateFlags extends OperatorFlags {
 }
 
 export function tokensCommand(): Command {
-  const command = new Command("tokens").description(
-    "make, list and withdraw tokens by which callers are known",
-  );
+  const command = new Command("tokens").description("create, list and revoke API tokens");
   withSettings(
     command
       .command("create")
-      .description("make a token and show it, this once")
-      .argument("<principal>", "whose it is")
+      .description("create a token and print it; it cannot be retrieved later")
+      .argument("<principal>", "principal that the token authenticates as")
       .action(create),
     [
       {
         flags: "--role <role>",
-        description: "what its holder may do where no ACL says it; left out: whatever the ACLs leave open",
+        description:
+          "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny",
         variable: "TEPUI_TOKEN_ROLE",
         choices: CALLER_ROLES,
       },
       {
         flags: "--days <number>",
-        description: "how long it holds",
-        defaultText: "until it is revoked",
+        description: "lifetime in days",
+        defaultText: "valid until revoked",
         parse: wholeNumber(1, DAYS_MAX),
       },
       {
         flags: "--hours <number>",
-        description: "the same for a shorter time",
+        description: "lifetime in hours, added to --days",
         parse: wholeNumber(1, HOURS_MAX),
         variable: "TEPUI_TOKEN_HOURS",
       },
       ...operatorSettings,
     ],
   );
-  withSettings(command.command("list").description("the tokens that hold").action(watched(list)), [
+  withSettings(command.command("list").description("list valid tokens").action(watched(list)), [
     watchSetting,
     ...operatorSettings,
   ]);
   withSettings(
     command
       .command("revoke")
-      .description("withdraw tokens, at once on masters and within ten seconds on agents")
-      .argument("<id...>", "of `tepui tokens list`, or what a token has behind `tepui_`")
+      .description("revoke tokens; takes effect immediately on masters and within ten seconds on agents")
+      .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
       .action(revoke),
     operatorSettings,
   );
@@ -96,7 +96,7 @@ async function list(flags: OperatorFlags): Promise<void> {
     readonly tokens: readonly TokenView[];
   };
   if (flags.json === true) printJson(tokens);
-  else if (tokens.length === 0) print("There are none. Make one with tepui tokens create PRINCIPAL");
+  else if (tokens.length === 0) print("No tokens. Create one with: tepui tokens create PRINCIPAL");
   else {
     const rows = tokens.map((token) => [
       token.id,
@@ -119,7 +119,7 @@ function endOf({ expiresInMs }: TokenView): string {
 
 async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<void> {
   for (const id of ids) {
-    // Whoever has found a token somewhere may give it as it is.
+    // Accepts a whole token too, such as one that has leaked.
     const short = id.replace(/^tepui_/, "").replace(/_.*/, "");
     await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: short })}`);
     print(`${short} is revoked`);

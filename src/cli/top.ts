@@ -1,4 +1,4 @@
-// `tepui top`: what each task of the cluster uses, as its agent measures it when asked.
+// `tepui top`: shows the resource usage of tasks, as measured by their agents.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { queryAgent } from "./client/agents.ts";
@@ -10,7 +10,7 @@ import { table } from "./table.ts";
 import { gathered, type Line, print, printJson, showAnew } from "./terminal.ts";
 
 const REFRESH_MS = 2_000;
-/** The use of CPUs is what was used between two looks. */
+/** CPU usage is the difference between two samples. */
 const FIRST_MS = 1_000;
 const BYTES_PER_MIB = 1024 * 1024;
 
@@ -18,7 +18,7 @@ interface TopFlags extends OperatorFlags {
   readonly once?: boolean;
 }
 
-/** What of an agent's container is looked at. */
+/** The fields of a GET_CONTAINERS entry that are used here. */
 interface Container {
   readonly container_id: { readonly value: string };
   readonly resource_statistics?: Measured;
@@ -41,7 +41,7 @@ export interface TaskUsage {
   readonly name: string;
   readonly framework: string;
   readonly agent: string;
-  /** CPUs that are used, such as 0.25; null until they have been looked at twice. */
+  /** CPUs in use, such as 0.25. Null until there are two samples. */
   readonly cpus: number | null;
   readonly cpusWanted: number | null;
   readonly memoryBytes: number | null;
@@ -51,25 +51,25 @@ export interface TaskUsage {
 
 interface Look {
   readonly tasks: readonly ClusterTask[];
-  /** By the id of the container. */
+  /** Keyed by container id. */
   readonly measured: ReadonlyMap<string, Measured>;
-  /** Agents that say nothing, with the reason. */
+  /** One error message for each agent that could not be queried. */
   readonly silent: readonly string[];
 }
 
 export function topCommand(): Command {
   const command = new Command("top")
-    .description("show what each task uses, those with the most CPU first, until Ctrl-C")
+    .description("show the resource usage of tasks, sorted by CPU, until Ctrl-C")
     .argument(
-      "[words...]",
-      "only tasks with all of these in their id, name, framework, agent, state or ports",
+      "[filter...]",
+      "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",
     )
     .addHelpText(
       "after",
       "\nTasks of one executor share a container, so each shows the usage of the whole container.",
     );
   return withSettings(command, [
-    { flags: "--once", description: "look once, then end; so it is also where the output is no terminal" },
+    { flags: "--once", description: "print one sample and exit; implied if the output is not a terminal" },
     ...operatorSettings,
   ]).action(top);
 }
@@ -122,7 +122,7 @@ async function containersOf(address: string | null): Promise<readonly Container[
   return answer.get_containers.containers ?? [];
 }
 
-/** Who uses the most CPU comes first. */
+/** Sorted by CPU usage, highest first. */
 export function usageOf(
   before: Pick<Look, "measured">,
   now: Pick<Look, "tasks" | "measured">,

@@ -1,4 +1,4 @@
-// `tepui up`: a cluster of real processes on this machine, and the example job on it.
+// `tepui up`: starts a local cluster of real processes and runs the example job.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { cpus, tmpdir, totalmem } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -18,56 +18,58 @@ import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { untilStopped } from "./stopping.ts";
 import { print } from "./terminal.ts";
 
-/** Two clusters on one machine have services of their own. */
+/** The services port is relative to the base port, so that several clusters can run on one machine. */
 const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
-/** The cluster is of use without them: it says so after this time at the latest. */
+/** The cluster is usable without the services, so it is reported as ready after this time regardless. */
 const SERVICES_PATIENCE_MS = 30_000;
 const SERVICES_POLL_MS = 50;
-/** Where commands look for a cluster. */
+/** The master address that commands use by default. */
 const USUAL_MASTER = `127.0.0.1:${DEFAULT_PORT}`;
 
 const settings: readonly Setting[] = [
   {
     flags: "--masters <n>",
-    description: "masters to start; an odd number",
+    description: "number of masters; should be odd",
     default: 3,
     parse: wholeNumber(1, 9),
   },
-  { flags: "--agents <n>", description: "agents to start", default: 2, parse: wholeNumber(0, 50) },
+  { flags: "--agents <n>", description: "number of agents", default: 2, parse: wholeNumber(0, 50) },
   {
     flags: "--port <p>",
     description:
-      "first port: masters at P, P+10, …, agents at P+1, P+11, …, Raft at P+2, P+12, …, names at P+3, P+4, P+13, …",
+      "base port: masters use P, P+10, …; agents P+1, P+11, …; Raft P+2, P+12, …; DNS P+3, P+4, P+13, …",
     default: DEFAULT_PORT,
     parse: parsePort,
   },
   {
     flags: "--data-dir <path>",
-    description: "folder for logs and sandboxes, kept; without it a temporary one",
+    description:
+      "directory for logs and sandboxes, kept after exit; by default a temporary directory is used",
   },
   {
     flags: "--runtime <runtime>",
-    description: "what runs the tasks; auto: containerd where it is installed, else process",
+    description: "task runtime; auto uses containerd if it is installed, and plain processes otherwise",
     default: "auto",
     choices: ["auto", "containerd", "process"],
   },
   {
     flags: "--example <name>",
-    description: "job to run: pi (killing the leading master halfway), or none",
+    description: "example job to run: pi, which kills the leading master halfway, or none",
     default: "pi",
     choices: ["pi", "none"],
   },
   {
     flags: "--services-port <p>",
-    description: "port of the services, which speak Marathon's REST API",
-    defaultText: `the first port and ${SERVICES_PORT_OFFSET}: ${DEFAULT_PORTS.services}`,
+    description: "port of the services API (Marathon's REST API)",
+    defaultText: `--port plus ${SERVICES_PORT_OFFSET}, normally ${DEFAULT_PORTS.services}`,
     parse: parsePort,
   },
-  { flags: "--no-services", description: "leave the services out" },
-  { flags: "--once", description: "end when the job is done, with code 0 if it succeeded" },
+  { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
+  { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
   {
     flags: "--log-level <level>",
-    description: "show the members' log lines of this level on; silent writes them to <data-dir>/logs",
+    description:
+      "print the logs of masters and agents at this level and above; silent writes them to <data-dir>/logs instead",
     default: "silent",
     choices: LOG_LEVELS,
   },
@@ -87,9 +89,7 @@ interface UpFlags {
 }
 
 export function upCommand(): Command {
-  const command = new Command("up").description(
-    "start a cluster on this machine and run the example job on it",
-  );
+  const command = new Command("up").description("start a local development cluster and run the example job");
   return withSettings(command, settings).action(up);
 }
 
@@ -118,18 +118,18 @@ interface UpRun {
   readonly stopAsked: ReturnType<typeof untilStopped>;
 }
 
-/** Sets the process' exit code; all members have ended when it resolves. @returns whether nothing is left of them */
+/** Sets the exit code, and resolves once all child processes have exited. @returns whether they shut down cleanly */
 async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }: UpRun): Promise<boolean> {
   await keepStoreKey(storeKeyIn(dataDirectory));
   const servicesPort = await chooseServicesPort(flags);
-  // With --once nobody is there to ask.
+  // With --once, the cluster stops before DNS could be used.
   const namesPorts = flags.once === true ? [] : await freeNamesPorts(flags.masters, flags.port);
   const options = clusterOptions(flags, dataDirectory, runtime, servicesPort);
   const cluster = await startLocalCluster({ ...options, namesPorts });
   cluster.onUnexpectedExit((member, code, signal) => {
     print([
       "",
-      `${member.name} ended by itself (${signal ?? `code ${code}`}); its log: ${dataDirectory}/logs/${member.name}.log`,
+      `${member.name} exited unexpectedly (${signal ?? `code ${code}`}); see ${dataDirectory}/logs/${member.name}.log`,
     ]);
   });
   printMembers(
@@ -141,13 +141,17 @@ async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }
   try {
     const outcome = await Promise.race([work(flags, cluster, runtime, run.startedMs), run.stopAsked]);
     if (outcome === "done" && flags.once !== true) {
-      print(["", ...whereFor(cluster), "The cluster stays up. Ctrl-C stops it and kills its tasks."]);
+      print([
+        "",
+        ...whereFor(cluster),
+        "The cluster is running. Press Ctrl-C to stop it and kill its tasks.",
+      ]);
       await run.stopAsked;
     }
     if (outcome !== "done") process.exitCode = EXIT.interrupted;
   } catch (error) {
     print(["", `The job failed: ${error instanceof Error ? error.message : String(error)}`]);
-    print(`The members' logs are in ${dataDirectory}/logs.`);
+    print(`The logs of the masters and agents are in ${dataDirectory}/logs.`);
     process.exitCode = EXIT.failed;
   }
   print(["", "Stopping …"]);
@@ -155,8 +159,8 @@ async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }
   const names = killed.map(({ name }) => name).join(", ");
   print(
     killed.length === 0
-      ? "Stopped; no task is left."
-      : `Stopped; ${names} had to be killed, and tasks may be left: their folders are in ${dataDirectory}.`,
+      ? "Stopped. No tasks are left running."
+      : `Stopped. ${names} had to be killed, so tasks may still be running; their sandboxes are in ${dataDirectory}.`,
   );
   return killed.length === 0;
 }
@@ -172,27 +176,27 @@ async function work(
       cluster,
       image: runtime.image,
       startedMs,
-      // Earlier it would hold up the first task.
+      // Starting the services earlier would delay the first task.
       onFirstLaunch: () => cluster.services?.start(),
     });
   else {
     const masters = cluster.masters.map(({ api }) => api);
-    print(`Pages: ${pagesOf(masters, (await waitForLeader(masters)).api)}`);
+    print(`Web UI: ${pagesOf(masters, (await waitForLeader(masters)).api)}`);
     cluster.services?.start();
   }
   if (cluster.services !== undefined) await untilAnswered(`http://${cluster.services.api}/ping`);
   return "done";
 }
 
-/** What commands have to be told of a cluster that is elsewhere. */
+/** Explains how to point other commands at a cluster that is not on the default port. */
 function whereFor({ masters }: LocalCluster): readonly string[] {
   const apis = masters.map(({ api }) => api);
   return apis.includes(USUAL_MASTER)
     ? []
-    : [`For commands in another terminal: export TEPUI_MASTER=${apis.join(",")}`];
+    : [`To use this cluster from another terminal: export TEPUI_MASTER=${apis.join(",")}`];
 }
 
-/** Whoever is told that it is there may use it at once. */
+/** Waits for the API to respond, so that it can be used as soon as the cluster is reported as running. */
 async function untilAnswered(url: string): Promise<void> {
   const deadline = performance.now() + SERVICES_PATIENCE_MS;
   while (performance.now() < deadline) {
@@ -202,13 +206,13 @@ async function untilAnswered(url: string): Promise<void> {
   }
 }
 
-/** Undefined where there are to be none. A cluster is of use without them, too. */
+/** Returns undefined if the services are disabled or the port is in use. The cluster works without them. */
 async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
-  // They would start for nobody.
+  // With --once, the cluster stops before the services could be used.
   if (!flags.services || flags.once === true) return undefined;
   const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
   if (await isFree("127.0.0.1", port)) return port;
-  print(`Port ${port} is taken: no services. Choose another with --services-port.`);
+  print(`Port ${port} is in use, so services are disabled. Choose another port with --services-port.`);
   return undefined;
 }
 
@@ -244,7 +248,7 @@ function storeKeyIn(dataDirectory: string): string {
   return join(dataDirectory, "store.key");
 }
 
-/** That of an earlier start stays. */
+/** Creates the store key unless an earlier run did. */
 async function keepStoreKey(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, newStoreKey(), { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
@@ -264,7 +268,7 @@ function printMembers(
     print(`services   http://${cluster.services.api}  (Marathon's REST API)`);
   if (dnsPorts.length > 0)
     print(
-      `names      127.0.0.1, ports ${dnsPorts.join(", ")}  (DNS of web.marathon.mesos and the like; tepui names ls)`,
+      `DNS        127.0.0.1, ports ${dnsPorts.join(", ")}  (task names such as web.marathon.mesos; see tepui dns ls)`,
     );
   print(`tasks run as ${runtime.description}; data in ${dataDirectory}`);
 }

@@ -1,4 +1,4 @@
-// Values that are too long for a flag stand in files of their own, in lines or as JSON.
+// Reads setting values from files, as lines or JSON, for values that are too long for a flag.
 import { InvalidArgumentError } from "commander";
 import { parseLenientJson } from "../host/lenient-json.ts";
 import { type Line, linesOf, pathOf, readText } from "../host/text-files.ts";
@@ -6,13 +6,13 @@ import { longName, messageOf, type Setting } from "./setting-values.ts";
 
 interface Content {
   readonly parts: readonly string[];
-  /** Null if the value was given itself. */
+  /** Null if the value was given inline. */
   readonly path: string | null;
 }
 
 /**
- * The value of a setting that may stand in a file. @param given as `optionOf` has read it
- * @throws Error that names the file, and the line if its parts stand on lines
+ * Resolves a setting whose value may be a file reference. @param raw the value as parsed by the option
+ * @throws Error with the file name, and the line number for line-based files
  */
 export async function valueInFile(setting: Setting, given: unknown): Promise<unknown> {
   if (Array.isArray(given)) {
@@ -38,7 +38,7 @@ async function contentOf(setting: Setting, text: string): Promise<Content> {
   }
   if (path === null) return { parts: [content], path };
   const parts = linesOf(content).flatMap((line) => partsOfLine(setting, line, path));
-  // Nobody means "as if it were not there" by a file.
+  // An empty file is more likely a mistake than a request for the default.
   if (parts.length === 0) throw new InvalidArgumentError(`${path} is empty`);
   return { parts, path };
 }
@@ -47,16 +47,16 @@ async function readNamed(path: string): Promise<string> {
   try {
     return await readText(path);
   } catch (error) {
-    throw new InvalidArgumentError(`it names a file that cannot be read: ${messageOf(error)}`);
+    throw new InvalidArgumentError(`cannot read the file: ${messageOf(error)}`);
   }
 }
 
-/** A list of texts, numbers and the like, which stands for its parts. */
+/** Whether the value is an array of primitives, which is treated as the setting's list of parts. */
 export function isPlainList(json: unknown): json is readonly unknown[] {
   return Array.isArray(json) && json.every((part) => typeof part !== "object");
 }
 
-/** Comments may stand before it. */
+/** Allows leading comments. */
 const BEGINS_AS_JSON = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*[[{]/;
 
 function pathIn({ file }: Setting, text: string): string | null {
@@ -64,7 +64,7 @@ function pathIn({ file }: Setting, text: string): string | null {
   return isPath ? pathOf(text.trim()) : null;
 }
 
-/** What joins parts may stand at the end of a line too. */
+/** A line may end with a trailing separator. */
 function partsOfLine(setting: Setting, { text, number }: Line, path: string): readonly string[] {
   const parts = text
     .split(setting.separator ?? setting.joint ?? ",")

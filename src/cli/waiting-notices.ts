@@ -1,4 +1,4 @@
-// Says what a task waits for as long as it is not launched: after a moment, and again whenever that is something else.
+// Prints why a task is pending: after a short delay, and again whenever the reason changes.
 import type { Framework } from "../frameworks/sdk/index.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
 import { requestJson } from "./client/http.ts";
@@ -6,7 +6,7 @@ import { tell } from "./terminal.ts";
 import { waitingFor } from "./waiting-text.ts";
 
 const FIRST_MS = 2_000;
-/** Each answer costs the leader as much as offering does once. */
+/** Maximum poll interval. Each query costs the leader as much as an allocation round. */
 const SELDOM_MS = 30_000;
 
 export class WaitingNotices {
@@ -16,7 +16,7 @@ export class WaitingNotices {
   #said = "";
   #isOver = false;
 
-  /** @param needs resources as text */
+  /** @param needs the task's resources, such as `cpus:1;mem:128` */
   constructor(framework: Framework, needs: string) {
     this.#framework = framework;
     this.#needs = needs;

@@ -1,4 +1,4 @@
-// What a task that is not started yet waits for, in one sentence, out of the report of `tepui why`.
+// Summarizes a `tepui why` report as one sentence on why a task is pending.
 import { parse } from "../allocator/index.ts";
 import { agentName, boundText, refusalText } from "../host/why-text.ts";
 import { minOf } from "../kernel/lists.ts";
@@ -8,7 +8,7 @@ type Report = Readable<WhyReport>;
 type Agent = Report["agents"][number];
 
 export interface WaitingFor {
-  /** The same as long as the reason is the same, whatever its figures do. */
+  /** Identifies the reason, independent of the amounts in the text. */
   readonly key: string;
   readonly text: string;
 }
@@ -19,10 +19,10 @@ const UNITS: Readonly<Record<string, (amount: number) => string>> = {
   disk: (amount) => `${amount} MB of disk`,
 };
 
-/** Others that are named as holding what the task could use. */
+/** Maximum number of frameworks listed as using the resources that the task needs. */
 const NAMES_SHOWN_MAX = 3;
 
-/** Null if nothing is known to be in its way: an offer comes, or is there. */
+/** Returns null if nothing is known to block the task, because an offer is outstanding or due. */
 export function waitingFor(report: Report): WaitingFor | null {
   const { agents, wanted } = report;
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
@@ -40,25 +40,25 @@ export function waitingFor(report: Report): WaitingFor | null {
   }
   if (causes.size === 0) return null;
   const parts = [...causes.values()].map(({ text, more }) =>
-    more === 0 ? text : `${text} (and ${more} more like it)`,
+    more === 0 ? text : `${text} (and ${more} more for the same reason)`,
   );
   const fitting = able.length === 1 ? "one agent" : `${able.length} agents`;
   return {
     key: [...causes.keys()].sort().join(),
-    text: `${wanted} would fit ${fitting}, but ${parts.join(", and ")}`,
+    text: `${wanted} would fit on ${fitting}, but ${parts.join(", and ")}`,
   };
 }
 
-/** Null unless there is one that no agent lets its tasks have. */
+/** Returns null unless a requested port is missing from every agent's resources. */
 function withoutPorts(agents: readonly Agent[]): WaitingFor | null {
   const [first = [], ...others] = agents.map(({ lacksTotal }) => portsIn(lacksTotal));
   const port = first.find((each) => others.every((ports) => ports.includes(each)));
   if (port === undefined) return null;
-  const text = `no agent lets tasks have port ${port} (see its --resources)`;
+  const text = `no agent offers port ${port} (see the agents' --resources)`;
   return { key: text, text };
 }
 
-/** The first of each range. */
+/** Returns the first port of each range. */
 function portsIn(resources: string): readonly number[] {
   const parsed = parse(resources);
   return (parsed.ok ? parsed.value : []).flatMap(({ name, value }) =>
@@ -94,7 +94,10 @@ function amountsIn(resources: string): ReadonlyMap<string, number> {
   return new Map(scalars);
 }
 
-/** Said after the name of the agent. Null if it is not known, for the framework has just refused what there is. */
+/**
+ * The text follows the agent's name. Returns null if the cause is unknown because the framework has just declined the
+ * resources.
+ */
 function causeAt(
   { verdict, lacksFree, holders, keptOut }: Agent,
   { framework, at }: Report,
@@ -108,10 +111,10 @@ function causeAt(
     const heldBack = verdict.parts.flatMap((part) => part.heldBack ?? []);
     if (lacksFree === "") return "comes";
     if (heldBack.length > 0)
-      return { key: "quota", text: `has less for it: ${heldBack.map(boundText).join(", and ")}` };
+      return { key: "quota", text: `is restricted by quota: ${heldBack.map(boundText).join(", and ")}` };
   }
   if (lacksFree !== "") return others.length === 0 ? null : inUse(others.map(({ name }) => name));
-  if (verdict.kind === "outranked") return { key: "outranked", text: "is offered to others first" };
+  if (verdict.kind === "outranked") return { key: "outranked", text: "is offered to other frameworks first" };
   const refusals =
     verdict.kind === "refused" ? verdict.reasons : verdict.kind === "closed" ? verdict.own : [];
   const [refusal] = refusals.filter(({ reason }) => reason.kind !== "filter");

@@ -1,24 +1,24 @@
-// `--watch`: what a command shows, again and again. On a terminal each look takes the place of the one before; in a pipe a look
-// follows when it says something else.
+// `--watch`: reruns a command periodically. On a terminal the output is redrawn; in a pipe it is printed again when it
+// changes.
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, type Setting } from "./setting-values.ts";
 import { gathered, showAnew, tell } from "./terminal.ts";
 
 const LOOK_MS = 1_000;
-/** Looks at a large cluster take time, its leader's too: they come so many times more seldom. */
+/** Waits this many times the duration of a refresh, to limit the load on the leader of a large cluster. */
 const REST_PER_LOOK = 5;
 
 export const watchSetting: Setting = {
   flags: "-w, --watch",
-  description: "go on showing it as it changes, until Ctrl-C",
+  description: "refresh the output until Ctrl-C",
 };
 
-/** The action of a command that has `watchSetting`. */
+/** Wraps the action of a command that has `watchSetting`. */
 export function watched<Words extends readonly unknown[]>(
   look: (...words: Words) => Promise<void>,
 ): (...words: Words) => Promise<void> {
   return async (...words) => {
-    // What commander calls it with ends with the flags and the command itself.
+    // Commander passes the flags and the command as the last two arguments.
     const flags = words.at(-2);
     const isWatched = typeof flags === "object" && flags !== null && "watch" in flags && flags.watch === true;
     if (isWatched) await watch(() => look(...words));
@@ -37,7 +37,7 @@ async function watch(look: () => Promise<void>): Promise<never> {
       if (now !== before) showAnew(now);
       before = now;
     } catch (error) {
-      // A new leader may be on its way.
+      // Keep watching: a leader election may be in progress.
       tell(messageOf(error));
       before = "";
     }

@@ -1,4 +1,4 @@
-// `tepui weights`: how much of what is contended each role is due.
+// `tepui weights`: manages the fair-share weights of roles.
 import { Command, InvalidArgumentError } from "commander";
 import { clusterTarget, operatorQuery, operatorUpdate } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
@@ -13,11 +13,11 @@ export interface WeightView {
 }
 
 export function weightsCommand(): Command {
-  const command = new Command("weights").description("show and set the weights of roles");
+  const command = new Command("weights").description("manage the fair-share weights of roles");
   withSettings(
     command
       .command("list")
-      .description("the weights that were set; every other role has weight 1")
+      .description("list the configured weights; all other roles have weight 1")
       .action(watched(list)),
     [watchSetting, ...operatorSettings],
   );
@@ -25,22 +25,26 @@ export function weightsCommand(): Command {
     command
       .command("set")
       .description(
-        "set weights; those of other roles stay. A role of weight 2 is due twice as much as one of weight 1",
+        "set the weights of the given roles; a role with weight 2 gets twice the fair share of one with weight 1",
       )
-      .argument("<role=weight...>", "a weight is greater than 0 and has at most three decimals", parseWeight)
+      .argument(
+        "<role=weight...>",
+        "each weight must be greater than 0, with at most three decimals",
+        parseWeight,
+      )
       .action(set),
     operatorSettings,
   );
   return command;
 }
 
-/** @throws InvalidArgumentError that says what is wrong */
+/** @throws InvalidArgumentError */
 export function parseWeight(text: string, before: readonly WeightView[] = []): readonly WeightView[] {
   const [, role, number] = /^\s*([^=]+?)\s*=\s*(\d+(?:\.\d{1,3})?)\s*$/.exec(text) ?? [];
   const weight = Number(number);
   if (role === undefined || !(weight > 0)) {
     throw new InvalidArgumentError(
-      `"${text}" is not of the form role=weight, with a weight greater than 0 of at most three decimals.`,
+      `"${text}" is not of the form role=weight, where the weight is greater than 0 and has at most three decimals.`,
     );
   }
   return [...before, { role, weight }];
@@ -50,7 +54,7 @@ async function list(flags: OperatorFlags): Promise<void> {
   const weights = await weightViews(flags);
   if (flags.json === true) printJson(weights);
   else if (weights.length === 0)
-    print("Every role has weight 1. Set others with tepui weights set ROLE=WEIGHT");
+    print("All roles have the default weight of 1. Set one with: tepui weights set ROLE=WEIGHT");
   else
     print(
       table(

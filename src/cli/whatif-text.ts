@@ -1,18 +1,19 @@
-// The report of `tepui whatif` in words and tables.
+// Formats the report of `tepui whatif`.
 import { mean, type OfferHolder, type Row, settingsText, type WhatifReport } from "../debugger/index.ts";
 import type { RoleQuota } from "../state/events.ts";
 import { table } from "./table.ts";
 import type { Line } from "./terminal.ts";
 
-const ASSUMPTIONS = `What is assumed:
-- Frameworks want what they started in the log, and nothing else: a task that was never started is not in the log.
-- A task is wanted since its framework came, or ended its suppression, or last refused an offer that would have held it.
-- Tasks last as long as they did, on whichever agent. Agents are alike but for their size; ports are always free.
-- Offers are answered after the framework's usual time, the first tasks that fit are started, and the rest is refused
-  for as long as the framework refused it in the log. A framework may have decided otherwise, had it been offered
-  something else.`.split("\n");
+const ASSUMPTIONS = `Assumptions:
+- Demand consists of the tasks launched in the log. Tasks that were never launched are not recorded.
+- A task is pending from the time its framework subscribed, revived offers, or last declined an offer that would have fit it.
+- Tasks run as long as they did in the log, on any agent. Agents differ only in size, and ports are always available.
+- A framework responds to an offer after its usual delay, launches the first tasks that fit, and declines the rest with
+  the filter duration it used in the log. A real framework might have responded differently to different offers.`.split(
+  "\n",
+);
 
-/** Roles' shares of the simulated recorded policy and the real ones: from here on the report says so. */
+/** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
 const DISTANCE_NOTED = 0.1;
 const OFFERS_SHOWN_MAX = 5;
 
@@ -21,15 +22,15 @@ export function whatifText(report: WhatifReport): readonly Line[] {
   const seconds = (report.until - report.from) / 1_000;
   const from = new Date(report.from).toISOString();
   return [
-    `${seconds} s from ${from}. Other policy: ${policyText(report.policy)}.`,
-    "In each column: recorded policy → other policy (difference). Both are simulated. USED is the mean dominant share of what",
-    "tasks use, OFFERED that of what is held in offers.",
+    `Replayed ${seconds} s from ${from}. Alternative policy: ${policyText(report.policy)}.`,
+    "Each column shows recorded policy → alternative policy (difference). Both are simulated. USED is the mean dominant",
+    "share used by tasks; OFFERED is the mean dominant share held in offers.",
     "",
     ...differences(baseline.rows, other.rows),
     "",
     ...offersText(report),
     "",
-    "How far the simulation of the recorded policy is from what really happened (really → simulated):",
+    "Accuracy of the simulation under the recorded policy (actual → simulated):",
     "",
     ...differences(recorded.rows.filter(isOfRole), baseline.rows.filter(isOfRole)),
     distanceText(shareDistance(recorded.rows, baseline.rows)),
@@ -45,11 +46,11 @@ function policyText({ plain, settings, weights, quotas }: WhatifReport["policy"]
     ...quotas.map(quotaText),
     ...(Object.keys(settings).length > 0 ? [settingsText(settings)] : []),
   ];
-  return parts.length === 0 ? "the recorded one" : parts.join(", ");
+  return parts.length === 0 ? "same as recorded" : parts.join(", ");
 }
 
 function quotaText({ role, quota }: RoleQuota): string {
-  if (quota === null) return `no quota of ${role}`;
+  if (quota === null) return `no quota for ${role}`;
   const [guarantees, limits] = [quota.guarantees, quota.limits].map((amounts) =>
     amounts.map(([name, millis]) => `${name}:${millis / 1_000}`).join(";"),
   );
@@ -84,9 +85,9 @@ const NOTHING = {
 };
 type Numbers = typeof NOTHING | Row;
 
-/** How a figure is shown. */
+/** Formats one kind of value. */
 interface Unit {
-  /** To what is shown, so that the difference is that of the figures shown. */
+  /** Rounds to the displayed precision, so that the difference matches the displayed values. */
   readonly round: (value: number) => number;
   readonly text: (value: number) => string;
 }
@@ -117,23 +118,22 @@ function change(a: number | null, b: number | null, { round, text }: Unit): stri
   return `${before} → ${after} (${b > a ? "+" : ""}${text(round(b) - round(a))})`;
 }
 
-/** The first offers that differ: after them the two runs are no longer in the same situation. */
+/** Lists only the first offers that differ, because the two runs diverge after them. */
 function offersText(report: WhatifReport): readonly string[] {
   const { moments, differing, first } = report.offers;
-  if (differing === 0)
-    return [`It changes nobody's offers: agents were offered at ${moments} moments, each time to the same.`];
+  if (differing === 0) return [`No offers change: all ${moments} allocations went to the same frameworks.`];
   const names = new Map(
     [...report.baseline.rows, ...report.other.rows].map((row) => [row.frameworkId, frameworkText(row)]),
   );
   const who = (holders: readonly OfferHolder[]): string =>
     holders.length === 0
-      ? "nobody"
+      ? "none"
       : holders.map(({ frameworkId, role }) => `${names.get(frameworkId)} in ${role}`).join(", ");
   const shown = first.slice(0, OFFERS_SHOWN_MAX).map(({ at, agentId, before, after }) => {
     const seconds = ((at - report.from) / 1_000).toFixed(3);
     return `  after ${seconds} s, agent ${shortId(agentId)}: ${who(before)} → ${who(after)}`;
   });
-  const head = `Agents were offered at ${moments} moments, at ${differing} of them not to the same. The first of these:`;
+  const head = `${differing} of ${moments} allocations went to different frameworks. The first differences:`;
   return [head, ...shown];
 }
 
@@ -147,10 +147,10 @@ function shareDistance(a: readonly Row[], b: readonly Row[]): number {
 }
 
 function distanceText(distance: number): string {
-  const said = `Roles' shares are off by ${PART.text(PART.round(distance))} of the cluster on average.`;
+  const said = `Simulated role shares are off by ${PART.text(PART.round(distance))} of the cluster on average.`;
   return distance < DISTANCE_NOTED
     ? said
-    : `${said} That is much: what differs above says which way things go, not how far.`;
+    : `${said} This error is large: trust the direction of the differences above, but not their size.`;
 }
 
 function isOfRole({ frameworkId }: Pick<Row, "frameworkId">): boolean {
@@ -166,7 +166,7 @@ function frameworkText({ name, frameworkId }: Row): string {
   return name === null ? id : `${name} (${id})`;
 }
 
-/** Without the cluster's id, which all have in common. */
+/** Strips the cluster id prefix, which all ids share. */
 function shortId(id: string): string {
   return id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "…");
 }

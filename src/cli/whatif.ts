@@ -1,4 +1,4 @@
-// `tepui whatif`: a recorded log run again from an index under another policy, and what would have differed.
+// `tepui whatif`: replays a recorded log under a different allocation policy and reports the differences.
 import { writeFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
@@ -18,40 +18,40 @@ import { print, printJson, tell } from "./terminal.ts";
 import { whatifText } from "./whatif-text.ts";
 
 const settings: readonly Setting[] = [
-  { flags: "--log <dir>", description: "a master's data directory; the master may run" },
+  { flags: "--log <dir>", description: "a master's data directory; the master may be running" },
   {
-    flags: "--from <moment>",
-    description: `from when on the other policy holds, or after which entry: ${MOMENT_FORMS} (default: as far back as the log goes)`,
+    flags: "--from <position>",
+    description: `apply the alternative policy after this log position: ${MOMENT_FORMS} (default: the start of the log)`,
     parse: parseMoment,
   },
   {
-    flags: "--to <moment>",
-    description: "the last moment or entry that is run again (default: the end of the log)",
+    flags: "--to <position>",
+    description: "last log position to replay (default: the end of the log)",
     parse: parseMoment,
   },
   {
     flags: "--weights <role=weight>",
-    description: "other weights, separated by commas",
+    description: "comma-separated alternative weights",
     separator: ",",
     default: [],
   },
   {
     flags: "--quota <role=guarantees/limits>",
     description:
-      'another quota, such as "eng=cpus:4;mem:1024/cpus:8"; "eng=/cpus:8" limits alone, "eng=none" takes it away; may be repeated',
+      'alternative quota, such as "eng=cpus:4;mem:1024/cpus:8"; "eng=/cpus:8" sets only limits and "eng=none" removes the quota; can be repeated',
     default: [],
     parse: (text, before) => [...(Array.isArray(before) ? (before as string[]) : []), text],
   },
   {
     flags: "--policy <name>",
     description:
-      "what the other flags change: the recorded policy, DRF with equal weights and no quotas, or the recorded one in random order",
+      "base policy that the other flags modify: recorded, drf (equal weights and no quotas), or random (the recorded policy with random sorters)",
     choices: ["recorded", "drf", "random"],
     default: "recorded",
   },
   ...policySettings,
-  { flags: "--svg <file>", description: "write a plot of the roles' shares over time" },
-  { flags: "--json", description: "the whole report as JSON" },
+  { flags: "--svg <file>", description: "write a plot of the roles' shares over time to this file" },
+  { flags: "--json", description: "print the full report as JSON" },
 ];
 
 interface WhatifFlags extends PolicyFlags {
@@ -67,14 +67,14 @@ interface WhatifFlags extends PolicyFlags {
 
 export function whatifCommand(): Command {
   const command = new Command("whatif").description(
-    "run a recorded log again under other weights, quotas or settings of the masters, and show what would have differed",
+    "replay a recorded log with different weights, quotas or allocation settings, and show the differences",
   );
   return withSettings(command, settings).action(run);
 }
 
 async function run(flags: WhatifFlags): Promise<void> {
   const { log, from } = flags;
-  if (log === undefined) throw new Error("whose log? Give a master's data directory with --log");
+  if (log === undefined) throw new Error("--log is required: specify a master's data directory");
   const policy = await policyOf(flags);
   const bar = createProgressBar(process.stderr);
   const stop = (): void => {
@@ -133,7 +133,9 @@ async function policyOf(flags: WhatifFlags): Promise<OtherPolicy> {
   const { policy, weights, quota } = flags;
   const settings = { ...SORTERS[policy], ...(await settingsOf(flags)) };
   if (policy === "recorded" && weights.length + quota.length + Object.keys(settings).length === 0)
-    throw new Error("which other policy? Give --policy, --weights, --quota or a flag of the masters");
+    throw new Error(
+      "specify an alternative policy with --policy, --weights, --quota or one of the master's allocation flags",
+    );
   return {
     plain: policy === "drf",
     settings,
@@ -148,7 +150,7 @@ const SORTERS = {
   random: { roleSorter: "random", frameworkSorter: "random" },
 } as const;
 
-/** `role=guarantees/limits`, each as `--resources` texts of numbers; `none` for no quota. */
+/** Parses `role=guarantees/limits`, each a list of scalars in the `--resources` format, or `role=none`. */
 function parseQuota(text: string): RoleQuota {
   const [, role, amounts] = /^\s*([^=\s]+)\s*=\s*(.*?)\s*$/.exec(text) ?? [];
   const parts = amounts?.split("/") ?? [];
@@ -176,6 +178,6 @@ function checked(text: string, quota: QuotaAmounts): QuotaAmounts {
     ([name, millis]) => millis > (limits.get(name) ?? Number.POSITIVE_INFINITY),
   );
   if (beyond !== undefined)
-    throw new Error(`--quota "${text}": more ${beyond[0]} is guaranteed than the limit is`);
+    throw new Error(`--quota "${text}": the guarantee for ${beyond[0]} exceeds the limit`);
   return quota;
 }

@@ -1,5 +1,5 @@
-// `tepui why`: why a framework gets no offers, or what a task waits for; now, from the leader, or at any moment that a
-// master's log still holds, because the allocator does the same again from the same state.
+// `tepui why`: explains why a framework gets no offers or why a task is pending. It can also explain any past log
+// position, because the allocator is deterministic.
 import { Command } from "commander";
 import { parse } from "../allocator/index.ts";
 import { type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
@@ -30,16 +30,19 @@ const settings: readonly Setting[] = [
   mastersSetting,
   {
     flags: "--needs <resources>",
-    description: 'what a task would need, such as "cpus:1;mem:128"',
+    description: 'resources that a task would need, such as "cpus:1;mem:128"',
     parse: parseNeeds,
   },
-  { flags: "--data-dir <path>", description: "ask a master's data directory instead of a running cluster" },
   {
-    flags: "--at <moment>",
-    description: `the moment that is asked about, or the entry after which: ${MOMENT_FORMS}`,
+    flags: "--data-dir <path>",
+    description: "read a master's data directory instead of querying a running cluster",
+  },
+  {
+    flags: "--at <position>",
+    description: `explain the state at this log position: ${MOMENT_FORMS}`,
     parse: parseMoment,
   },
-  { flags: "--json", description: "the whole report as JSON" },
+  { flags: "--json", description: "print the full report as JSON" },
 ];
 
 interface WhyFlags {
@@ -60,8 +63,7 @@ export function whyCommand(): Command {
 }
 
 async function explain(subject: string, flags: WhyFlags): Promise<void> {
-  if (subject.trim() === "")
-    throw new Error("name a framework, a task or a role; tepui state shows what there is");
+  if (subject.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
   const diagnoses = await source.diagnoses(subject);
   const reports = await reportsOn(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
@@ -88,16 +90,16 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
   if (shown.length > 0) print(["", ...inTurn(shown.map(whyText))]);
 }
 
-/** A cluster at one moment. */
+/** The cluster's state at one point in time. */
 interface Source {
-  /** @throws Error if nothing is called so */
+  /** @throws SubjectNotFoundError */
   reports(subject: string, needs: string | undefined): Promise<readonly Report[]>;
   diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
-  /** Null also where that is not to be known. */
+  /** Returns null if nothing with this name is pending, or if that cannot be determined. */
   waiter(name: string): Promise<Waiter | null>;
 }
 
-/** What a service or a job waits for is no task yet: it is asked of the framework that keeps it. */
+/** A pending instance of a service or job is not a task yet, so the report is requested for its framework. */
 async function reportsOn(
   subject: string,
   needs: string | undefined,
@@ -115,7 +117,7 @@ async function reportsOn(
   return await source.reports(KEEPERS[diagnosis.kind], needs);
 }
 
-/** Of a framework with several tasks, what holds for itself is said once. */
+/** Joins reports, printing the framework's line only once for consecutive tasks of the same framework. */
 function inTurn(texts: readonly (readonly string[])[]): readonly string[] {
   return texts.flatMap((lines, i) => {
     if (i === 0) return lines;
@@ -123,7 +125,7 @@ function inTurn(texts: readonly (readonly string[])[]): readonly string[] {
   });
 }
 
-/** Those that go on, if any do: what is over waits for nothing. */
+/** Prefers active frameworks and tasks, because completed ones are not waiting for anything. */
 function stillOf(reports: readonly Report[]): readonly Report[] {
   const still = reports.filter(
     ({ roles, task }) => roles !== null && (task === null || !isTerminal(task.state)),
@@ -131,19 +133,19 @@ function stillOf(reports: readonly Report[]): readonly Report[] {
   return still.length > 0 ? still : reports;
 }
 
-/** All of them where nobody can be asked. */
+/** Asks the user to choose a match. Returns all matches if the terminal is not interactive. */
 async function chosenOf(subject: string, reports: readonly Report[]): Promise<readonly Report[]> {
   if (reports.length < 2 || !process.stdin.isTTY || !process.stdout.isTTY) return reports;
   const choice = reports.map(({ framework, task }, i) => {
     const its = `framework "${framework.name}" (${framework.id})`;
     return `  ${i + 1}  ${task === null ? its : `task ${task.id} (${task.state}) of ${its}`}`;
   });
-  print([`"${subject}" may mean:`, ...choice]);
+  print([`"${subject}" has several matches:`, ...choice]);
   const answer = await answerTo(`Which one? 1 to ${reports.length}, or Enter for all: `);
   return answer === "" ? reports : reports.slice(Number(answer) - 1, Number(answer));
 }
 
-/** The past too: masters read their own history. */
+/** Also supports past positions, which the master reads from its history. */
 function leaderSource({ master, at }: WhyFlags): Source {
   const then =
     at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
@@ -153,7 +155,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
   };
   return {
     async reports(subject, needs) {
-      // Older masters know it by the first name.
+      // Older masters call the parameter `wanted`.
       const query = { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) };
       try {
         const reports = (await ask(at === undefined ? "why" : "history/why", query)) as readonly Report[];
@@ -161,7 +163,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
         return reports.filter((report) => "framework" in report);
       } catch (error) {
         if (!(error instanceof RejectedError)) throw error;
-        throw new NothingCalled(`${error.message}; tepui state shows what there is`, { cause: error });
+        throw new NothingCalled(`${error.message}; see tepui state`, { cause: error });
       }
     },
     diagnoses: (name) => fetchDiagnoses(master, { search: name, ...then }),
@@ -181,7 +183,7 @@ async function logSource(dataDirectory: string, at: Moment | undefined): Promise
       if (wanted?.ok === false) throw new Error(`--needs: ${wanted.error}`);
       const found = findSubjects(state, subject, historyWords.namesTask(subject));
       if (found.length === 0)
-        throw new NothingCalled(`no framework, task or role was called "${subject}" then`);
+        throw new NothingCalled(`no framework, task or role named "${subject}" existed at that position`);
       const reports = found.flatMap((each) => why(state, now, each, wanted?.value ?? null) ?? []);
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
@@ -190,13 +192,13 @@ async function logSource(dataDirectory: string, at: Moment | undefined): Promise
   };
 }
 
-/** What the leader would have answered from: its state, and the time, which filters and offers are measured by. */
+/** The leader's state at a log position, and the time against which filters and offers expire. */
 interface Past {
   readonly state: ClusterState;
   readonly now: Millis;
 }
 
-/** @param at the end of the log if left out */
+/** @param at defaults to the end of the log */
 async function moment(dataDirectory: string, at: Moment | undefined): Promise<Past> {
   const end: Moment = at ?? { kind: "time", ms: Number.POSITIVE_INFINITY, isOfDay: false };
   const state = await stateBefore(dataDirectory, (await lastIndexBy(dataDirectory, end)) + 1);

@@ -1,4 +1,4 @@
-// What apps and jobs have alike, out of the flags of `tepui service run` and `tepui job run`.
+// Builds the fields that apps and jobs share from the flags of `tepui service run` and `tepui job run`.
 import { type ContainerFlags, containerParts } from "./container-flags.ts";
 
 export interface WorkFlags extends ContainerFlags {
@@ -22,7 +22,7 @@ interface Mount {
   readonly mode: "RO" | "RW";
 }
 
-/** @param words one is a line for the shell, unless there is an entry point to take it as its argument */
+/** @param argv a single argument is a shell command line, unless there is an entrypoint */
 export function workParts(words: readonly string[], flags: WorkFlags): WorkParts {
   const { cpus, mem, entrypoint, user } = flags;
   const { environment } = containerParts(flags);
@@ -36,7 +36,7 @@ export function workParts(words: readonly string[], flags: WorkFlags): WorkParts
   };
 }
 
-/** Without an image; with one they are among docker's parameters. */
+/** For tasks without an image. With an image, mounts are passed as Docker parameters. */
 export function mountsOf(flags: ContainerFlags): readonly Mount[] {
   const volumes = containerParts(flags).container?.volumes ?? [];
   return volumes.map(({ container_path, host_path = "", mode }) => ({

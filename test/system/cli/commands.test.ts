@@ -45,7 +45,7 @@ describe("help and usage", () => {
     expect(help).toMatchObject({ code: 0, stderr: "" });
     for (const command of COMMANDS) expect(help.stdout).toMatch(new RegExp(`^  ${command}\\b`, "m"));
     const master = (await tepui(["master", "--help"])).stdout.replaceAll(/\s+/g, " ");
-    expect(master).toContain("seconds (default: 75, env: TEPUI_AGENT_RECONNECT_TIMEOUT)");
+    expect(master).toContain("marked unreachable (default: 75, env: TEPUI_AGENT_RECONNECT_TIMEOUT)");
     expect(master).toContain("TEPUI_DATA_DIR");
     const up = (await tepui(["up", "--help"])).stdout.replaceAll(/\s+/g, " ");
     expect(up).toContain("(default: 5050, env: TEPUI_PORT)");
@@ -191,7 +191,7 @@ describe("with a cluster", () => {
     const unknown = await tepui(byFile);
     expect(unknown.code).toBe(2);
     expect(unknown.stderr).toContain(
-      'unknown setting "mastre"; did you mean "master"? known are master, watch, json',
+      'unknown setting "mastre"; did you mean "master"? valid settings: master, watch, json',
     );
   });
 
@@ -251,7 +251,7 @@ describe("up", () => {
       /first launch: pi-\d+ on/,
       /killed with SIGKILL/,
       /subscribed again, at/,
-      /leads in term/,
+      /new leader \S+ elected in term/,
       /all 40 tasks finished/,
       /New leader \d+ ms after the kill, offers \d+ ms after it/,
       /The log holds [\d,]+ events in [\d,]+ entries/,
@@ -271,12 +271,12 @@ describe("up", () => {
       const words = ["--masters", "3", "--agents", "2", "--runtime", "process", "--example", example];
       const up = startTepui(["up", ...words, "--port", String(port), "--data-dir", directory]);
       if (during) await eventually("some tasks to be done", () => /\d+\/40/.test(up.stdout()));
-      else await eventually("the cluster to be up", () => up.stdout().includes("The cluster stays up"));
+      else await eventually("the cluster to be up", () => up.stdout().includes("The cluster is running"));
       const before = await processesOf(directory);
       up.child.kill("SIGINT");
       const { code, stdout } = await up.ended;
       expect(before.length).toBeGreaterThanOrEqual(6);
-      expect(stdout).toContain("Stopped; no task is left.");
+      expect(stdout).toContain("Stopped. No tasks are left running.");
       expect(await processesOf(directory)).toEqual([]);
       expect(code).toBe(during ? 130 : 0);
     },

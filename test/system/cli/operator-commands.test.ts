@@ -34,20 +34,20 @@ test("quotas are set, listed, refused with what to do, and removed", async () =>
   ]);
   const beyond = await say("quota", "set", "db", "--guarantee", "cpus:100");
   expect(beyond).toMatchObject({ code: 1, stdout: "" });
-  expect(beyond.stderr).toContain("set it all the same with --force");
+  expect(beyond.stderr).toContain("use --force to set it anyway");
   await said("quota", "set", "db", "--guarantee", "cpus:100", "--force");
   expect(JSON.parse(await said("quota", "list", "--json"))).toEqual([
     { role: "db", guarantees: { cpus: 100 }, limits: {}, consumed: {} },
     { role: "web", guarantees: { cpus: 2 }, limits: { cpus: 3, mem: 512 }, consumed: {} },
   ]);
-  expect(await said("quota", "remove", "db")).toContain("has no quota any more");
+  expect(await said("quota", "remove", "db")).toContain("Removed the quota of role db");
   const twice = await say("quota", "remove", "db");
   expect(twice.stderr).toMatch(/Role 'db' has no quota set.*tepui quota list/);
   expect((await say("quota", "set", "web")).stderr).toContain("--guarantee or --limit");
 });
 
 test("weights are set and listed, and roles show them with what they hold", async () => {
-  expect(await said("weights", "list")).toContain("Every role has weight 1");
+  expect(await said("weights", "list")).toContain("All roles have the default weight of 1");
   const listed = await said("weights", "set", "web=2", "eng/ads=0.5");
   expect(listed.split("\n").slice(1)).toEqual(["eng/ads  0.5", "web      2"]);
   expect((await say("weights", "set", "web=0")).stderr).toContain("is not of the form role=weight");
@@ -72,7 +72,7 @@ test("a task that fits nowhere says so; names are shown as text; a framework tha
   big.child.kill("SIGINT");
   const { code, stderr } = await big.ended;
   expect(code).toBe(130);
-  expect(stderr).not.toContain("lost the master");
+  expect(stderr).not.toContain("disconnected from the master");
   expect(await said("frameworks", "list")).toContain("odd\\u001b[31m\\u000aname\\u202e");
   const [{ id } = { id: "" }] = JSON.parse(await said("frameworks", "list", "--json")) as { id: string }[];
   expect((await say("frameworks", "teardown", id)).stderr).toContain("or pass --yes");
@@ -85,7 +85,7 @@ test("the list of members shows which of them answers", async () => {
   const leader = await cluster.leader();
   const other = cluster.masters.find(({ name, api }) => name !== leader.name && api !== follower);
   await other?.end("SIGKILL");
-  expect(await said("members", "list")).toMatch(new RegExp(`^${other?.name} .* does not answer$`, "m"));
+  expect(await said("members", "list")).toMatch(new RegExp(`^${other?.name} .* not responding$`, "m"));
   other?.start();
 });
 

@@ -53,7 +53,7 @@ test("a running master is exported and restored as a cluster of three", async ()
       ...members,
     ]);
     expect(restored.code, restored.stderr).toBe(0);
-    expect(restored.stdout).toContain("its masters are m1, m2, m3");
+    expect(restored.stdout).toContain("Its masters are m1, m2, m3");
   }
   cluster = await startTestCluster({ masters: 3, agents: 1, dataDirectory: cluster.dataDirectory, port });
   await cluster.ready();

@@ -75,12 +75,12 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   const asked = await tepui(words);
   expect(asked.code).toBe(EXIT.failed);
   expect(asked.stdout).toMatch(/The log ends with entry \d+ of term \d+/);
-  expect(asked.stdout).toContain("1 frameworks, 1 agents and 1 tasks");
+  expect(asked.stdout).toContain("1 frameworks, 1 agents and 1 active tasks");
   const recovered = await tepui([...words, "--yes"]);
   expect(recovered.code, recovered.stderr).toBe(EXIT.done);
   const backups = (await readdir(dataDirectory)).filter((name) => name.startsWith("log.before-recover-"));
   expect(backups.length).toBe(1);
-  const newGroup = /with the id ([0-9a-f]{32})/.exec(recovered.stdout)?.[1];
+  const newGroup = /has the id ([0-9a-f]{32})/.exec(recovered.stdout)?.[1];
   expect(newGroup).not.toBe(oldGroup);
 
   survivor.start();

@@ -21,14 +21,14 @@ test("a recorded log under plain DRF: tables, assumptions and a picture", async 
   const { stdout, stderr, code } = await tepui([...words, "--svg", file]);
   expect({ stderr, code }).toEqual({ stderr: "", code: 0 });
   expect(stdout).toContain(
-    'Other policy: equal weights and no quotas, roleSorter "drf", frameworkSorter "drf".',
+    'Alternative policy: equal weights and no quotas, roleSorter "drf", frameworkSorter "drf".',
   );
   expect(stdout).toMatch(/ROLE +FRAMEWORK +STARTED +WAITING +MEAN WAIT +P99 WAIT +USED +OFFERED +OFFERS/);
   expect(stdout).toMatch(
-    /Agents were offered at \d+ moments, at \d+ of them not to the same\. The first of these:\n {2}after /,
+    /\d+ of \d+ allocations went to different frameworks\. The first differences:\n {2}after /,
   );
-  expect(stdout).toContain("What is assumed:");
-  expect(stdout).toContain("Roles' shares are off by");
+  expect(stdout).toContain("Assumptions:");
+  expect(stdout).toContain("Simulated role shares are off by");
   expect(await readFile(file, "utf8")).toMatch(/^<svg [\s\S]*<\/svg>\n$/);
   const json = await tepui([...words, "--json"]);
   const report = JSON.parse(json.stdout) as { baseline: { rows: unknown[] }; from: number; until: number };
@@ -51,8 +51,8 @@ test("what is asked wrongly says what to do", async () => {
   expect(await told("--log", LOG, "--from", "97", "--weights", "nobody=2")).toMatch(
     /no framework has the role "nobody".*known roles/,
   );
-  expect(await told("--log", LOG, "--from", "97")).toContain("Give --policy, --weights, --quota or a flag");
+  expect(await told("--log", LOG, "--from", "97")).toContain("with --policy, --weights, --quota or one of");
   expect(await told("--log", LOG, "--from", "97", "--quota", "dev=cpus:4/cpus:2")).toContain(
-    "more cpus is guaranteed than the limit",
+    "the guarantee for cpus exceeds the limit",
   );
 });

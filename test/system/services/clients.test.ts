@@ -23,17 +23,17 @@ afterAll(() => cluster?.destroy());
 test("tepui service runs an app, changes it by a file, leads it back and ends it", async () => {
   const small = ["--cpus", "0.1", "--mem", "32"];
   const run = await service("run", "--name", "web", "-n", "2", ...small, "--", "sleep 1000");
-  expect(run).toMatchObject({ code: 0, stdout: "/web runs\n" });
+  expect(run).toMatchObject({ code: 0, stdout: "/web is running\n" });
   const file = join(cluster.dataDirectory, "web.yaml");
   await writeFile(file, "id: web\ncmd: sleep 2000 # longer\ncpus: 0.1\nmem: 32\ninstance: 5\n");
   const applied = await service("apply", file);
-  expect(applied).toMatchObject({ code: 0, stdout: "/web is changed\n" });
-  expect(applied.stderr).toContain('/instance is ignored, there is no such field; did you mean "instances"?');
+  expect(applied).toMatchObject({ code: 0, stdout: "/web is updated\n" });
+  expect(applied.stderr).toContain('unknown field /instance is ignored; did you mean "instances"?');
   expect((await service("ls")).stdout).toMatch(/^\/web +2\/2 +sleep 2000 /m);
   expect((await service("rollback", "web")).code).toBe(0);
   const shown = await service("show", "--json", "web");
   expect(JSON.parse(shown.stdout)).toMatchObject({ cmd: "sleep 1000", instances: 2, tasksRunning: 2 });
-  expect(await service("rm", "web")).toMatchObject({ code: 0, stdout: "/web is gone\n" });
+  expect(await service("rm", "web")).toMatchObject({ code: 0, stdout: "/web is deleted\n" });
 });
 
 test("tepui why knows a service and a job that wait by their names, before they have any task", async () => {
@@ -82,7 +82,7 @@ test("Debian's python3-marathon creates, updates, scales, leads back and deletes
 test("tepui ingress leads from a port of the agent to instances at any ports of theirs", async () => {
   const { api } = await cluster.leader();
   const words = ["ingress", "--everywhere", "--listen", "127.0.0.1", "--master", api];
-  expect(await tepui(words)).toMatchObject({ code: 0, stdout: "/ingress runs\n" });
+  expect(await tepui(words)).toMatchObject({ code: 0, stdout: "/ingress is running\n" });
   const port = await freePorts();
   const server = "echo $PORT0 > index.html; exec python3 -m http.server $PORT0";
   const publish = ["-p", `${port}:80`, "--ingress", "--cpus", "0.1", "--mem", "32"];

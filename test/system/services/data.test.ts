@@ -135,7 +135,7 @@ test("rm does not wait for another service of the same stuck deployment", async 
   expect(await send("PUT", "/v2/apps", [stuck("/stuck/a"), stuck("/stuck/b"), stuck("/stuck/c")])).toBe(200);
   expect(await service("rm", "stuck/a", "stuck/b")).toMatchObject({
     code: 0,
-    stdout: "/stuck/a is gone\n/stuck/b is gone\n",
+    stdout: "/stuck/a is deleted\n/stuck/b is deleted\n",
   });
 });
 

@@ -49,7 +49,7 @@ test("a person puts a value, but not over one that was not expected", async () =
   expect(await put("hello")).toMatchObject({ code: 0 });
   expect(await put("good night")).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("another version"),
+    stderr: expect.stringContaining("version mismatch"),
   });
   expect(await tepui(["store", "ls", "notes"], { env })).toMatchObject({
     code: 0,

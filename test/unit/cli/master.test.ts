@@ -15,7 +15,7 @@ test("rejects an invalid member with the reason", () => {
     expect(() => parseMembers([text]), text).toThrow("name=host:raft-port,host:api-port");
   }
   expect(() => parseMembers(["m1=h:1,h:x"])).toThrow('"h:x" is not an address');
-  expect(() => parseMembers(["m1=h:1,h:2", "m1=h:3,h:4"])).toThrow("m1 is there twice");
+  expect(() => parseMembers(["m1=h:1,h:2", "m1=h:3,h:4"])).toThrow("m1 is given more than once");
 });
 
 test("reports flags under both Mesos-style and former names, without credentials in URLs", () => {

@@ -35,7 +35,7 @@ describe("a log position", () => {
   it.each(["abc", "", "-5", "25:00", "2026-13-01", "2026-02-30", "10 months", "14:5", "1.5"])(
     "rejects %j and lists the valid forms",
     (text) => {
-      expect(() => momentOf(text, NOW)).toThrow(/an index, 14:05, .* 10m/);
+      expect(() => momentOf(text, NOW)).toThrow(/a log index, 14:05, .* 10m/);
     },
   );
 });

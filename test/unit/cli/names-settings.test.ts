@@ -35,13 +35,13 @@ test("parses the DNS flags leniently", async () => {
 test.each([
   ["--dns-port", "0", "from 1 to 65535"],
   ["--dns-domain", "a b", "a domain such as mesos"],
-  ["--dns-forwarders", "dns.example", "no address in figures"],
-  ["--dns-ip-sources", "netinfo,moon", '"moon" is none of netinfo, host, mesos, docker'],
+  ["--dns-forwarders", "dns.example", "not an IP address"],
+  ["--dns-ip-sources", "netinfo,moon", '"moon" is not one of netinfo, host, mesos, docker'],
 ])("rejects %s %s with the reason", async (flag, value, reason) => {
   await expect(parsed(flag, value)).rejects.toThrow(reason);
 });
 
 test("rejects --dns-http-port without --dns-port", async () => {
   const flags = await parsed("--dns-http-port", "8123");
-  expect(() => namesOf(flags)).toThrow("--dns-http-port goes with --dns-port");
+  expect(() => namesOf(flags)).toThrow("--dns-http-port requires --dns-port");
 });

@@ -70,7 +70,7 @@ describe("tables", () => {
 
 it("a rejection keeps the master's message but names the CLI's flags", () => {
   expect(refusalText("Invalid QuotaConfig: it exceeds (use 'force' flag to bypass this check)")).toBe(
-    "it exceeds (set it all the same with --force)",
+    "it exceeds (use --force to set it anyway)",
   );
   expect(refusalText("Role 'x' has no quota set")).toContain("tepui quota list");
 });

@@ -47,10 +47,12 @@ test("treats a plain number as seconds and zero as Docker's default", async () =
 });
 
 test("rejects invalid values and combinations", async () => {
-  await expect(flagsOf("--health-retries", "3")).rejects.toThrow("--health-retries <n> needs --health-cmd");
-  await expect(flagsOf("--health-cmd", " ")).rejects.toThrow("needs --health-cmd with a command");
+  await expect(flagsOf("--health-retries", "3")).rejects.toThrow(
+    "--health-retries <n> requires --health-cmd",
+  );
+  await expect(flagsOf("--health-cmd", " ")).rejects.toThrow("requires --health-cmd with a command");
   await expect(flagsOf("--health-cmd", "true", "--health-interval", "soon")).rejects.toThrow(
-    "length of time",
+    "must be a duration",
   );
   await expect(flagsOf("--health-cmd", "true", "--health-retries", "-1")).rejects.toThrow("whole number");
 });

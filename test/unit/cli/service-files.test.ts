@@ -57,10 +57,10 @@ test("keeps environment and label values exactly as written", async () => {
 });
 
 test.each([
-  ["x.yaml", "id: a\ncmd: [\n", /x\.yaml:\d: no YAML: /],
+  ["x.yaml", "id: a\ncmd: [\n", /x\.yaml:\d: invalid YAML: /],
   ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: no JSON: /],
   ["empty.yaml", "# nothing\n", /empty\.yaml is empty/],
-  ["text.yaml", "hello", /neither an app nor a pod nor a group/],
+  ["text.yaml", "hello", /expected an app, pod or group/],
 ])("rejects %s and reports the location", async (name, text, message) => {
   await expect(itemsIn(name, text)).rejects.toThrow(message);
 });

@@ -25,12 +25,12 @@ test("reports changed, new, deleted and ignored items", () => {
     ),
   ];
   expect(previewLines(previewOf(items, situation()))).toEqual([
-    "+ /shop/new is new: 1 instance of nginx",
-    "- /shop/old is deleted",
-    "~ /web changes",
+    "+ /shop/new will be created: 1 instance of nginx",
+    "- /shop/old will be deleted",
+    "~ /web will be updated",
     "    cmd: sleep 9 → sleep 8",
     "    env.B: 2 (new)",
-    '! f.json: /cpu is ignored, there is no such field; did you mean "cpus"?',
+    '! f.json: unknown field /cpu is ignored; did you mean "cpus"?',
   ]);
 });
 
@@ -38,14 +38,14 @@ test("reports the changed elements of a list whose length is the same", () => {
   const ports = (name: string) => ({ portDefinitions: [{ port: 10_000, name }] });
   const renamed = item({ id: "web", cmd: "sleep 9", env: { A: "1" }, ...ports("http") });
   expect(previewLines(previewOf([renamed], situation()))).toEqual([
-    "~ /web changes",
+    "~ /web will be updated",
     "    portDefinitions(0).name: default → http",
   ]);
 });
 
 test("does not report an assigned port as a change", () => {
   const same = item({ id: "web", cmd: "sleep 9", env: { A: "1" } });
-  expect(previewLines(previewOf([same], situation()))).toEqual(["nothing changes"]);
+  expect(previewLines(previewOf([same], situation()))).toEqual(["no changes"]);
 });
 
 test("reports all validation errors at once", () => {

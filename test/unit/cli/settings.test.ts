@@ -104,7 +104,7 @@ test("boolean settings accept yes and no values in the environment and the file"
     expect((await seen()).once, text).toBe(value);
   }
   process.env.TEPUI_WORK_DIR = "/srv/agent\r";
-  await expect(seen()).rejects.toThrow(/TEPUI_WORK_DIR.*line ends of Windows/s);
+  await expect(seen()).rejects.toThrow(/TEPUI_WORK_DIR.*Windows line endings/s);
   delete process.env.TEPUI_WORK_DIR;
   process.env.TEPUI_ONCE = "perhaps";
   await expect(seen()).rejects.toThrow('TEPUI_ONCE "perhaps": It must be true or false');
@@ -188,20 +188,24 @@ test("long values can be read from separate files, as lines or JSON", async () =
   await expect(seen("--resources", empty)).rejects.toThrow(/--resources.*none is empty/);
   const roles = await saved("roles", "eng\n\nops dev\n");
   await expect(seen("--roles", roles)).rejects.toThrow(/--roles <names>.*roles:3: .*ops dev/);
-  await expect(seen("--domain", "no-such-file")).rejects.toThrow(/--domain.*cannot be read: ENOENT/);
+  await expect(seen("--domain", "no-such-file")).rejects.toThrow(/--domain.*cannot read the file: ENOENT/);
 });
 
 test.each([
   ["an unknown setting", '{\n\n"porrt": 1}', /config.json:3: unknown setting "porrt"; did you mean "port"\?/],
-  ["a setting that is near none", { colour: 1 }, /unknown setting "colour"; known are .*port/],
-  ["a setting in two spellings", '{"work-dir": "a",\n"workDir": "b"}', /:2: "work-dir" is there twice/],
+  ["a setting that is near none", { colour: 1 }, /unknown setting "colour"; valid settings: .*port/],
+  [
+    "a setting in two spellings",
+    '{"work-dir": "a",\n"workDir": "b"}',
+    /:2: "work-dir" is set more than once/,
+  ],
   ["a value out of bounds", '{"once": 1,\n"port": 101}', /:2: "port": .*whole number from 0 to 100/],
   ["a choice that is none", { "log-level": "loud" }, /"log-level".*info, warn/],
-  ["a list where one value is wanted", { port: [1, 2] }, /takes one value/],
+  ["a list where one value is wanted", { port: [1, 2] }, /must be a single value/],
   ["a switch that is no boolean", { once: "perhaps" }, /true or false/],
-  ["an object", { "work-dir": {} }, /text or a number/],
+  ["an object", { "work-dir": {} }, /string or a number/],
   ["an address that is none", '{\n"master": "a:b"}', /:2: "master": "a:b" is not an address/],
-  ["a list as the whole", [], /holds no JSON object/],
+  ["a list as the whole", [], /must contain a JSON object/],
   ["no JSON", '{"port": 1\n"once": true}', /config.json:2: no JSON: invalid character/],
 ])("rejects a file with %s", async (_, content, message) => {
   await expect(seen("--config", await config(content))).rejects.toThrow(message);

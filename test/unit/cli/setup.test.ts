@@ -30,7 +30,7 @@ test("renews the certificates of all hosts and leaves their other files unchange
     const files = ["m1/tls.pem", "m1/raft.pem", "a1/tls.pem", "admin/tls.pem", "m1/ca.pem", "m1/master.json"];
     return await Promise.all(files.map((file) => readFile(join(trial, file), "utf8")));
   };
-  await expect(setup("--renew", "--agents", "10.0.0.3")).rejects.toThrow("without it");
+  await expect(setup("--renew", "--agents", "10.0.0.3")).rejects.toThrow("in a separate run");
   const before = await read();
   await setup("--agents", "10.0.0.1");
   printed.mockClear();

@@ -50,9 +50,9 @@ test("replaces an older driver with a newer one", async () => {
 });
 
 test("leaves an unsupported directory unchanged and reports why", async () => {
-  await expect(setUpSpark(home, driver)).rejects.toThrow("is no folder of a Spark");
+  await expect(setUpSpark(home, driver)).rejects.toThrow("is not a Spark installation");
   await withJars("spark-core_2.13-4.0.0.jar");
-  await expect(setUpSpark(home, driver)).rejects.toThrow("take a 3.5");
+  await expect(setUpSpark(home, driver)).rejects.toThrow("use Spark 3.5");
   await expect(restoreSpark(home)).rejects.toThrow("was not set up");
   expect(await jars()).toEqual(["spark-core_2.13-4.0.0.jar"]);
 });

@@ -16,10 +16,10 @@ test("reports an unreachable agent but not a missing file", async () => {
     said.push(String(text));
     return true;
   });
-  expect(await finished(port, said)).not.toContain("cannot be reached");
+  expect(await finished(port, said)).not.toContain("not reachable");
   await new Promise((resolve) => server.close(resolve));
   expect(await finished(port, said)).toContain(
-    `cannot be reached from here (connect ECONNREFUSED ::1:${port})`,
+    `not reachable from this machine (connect ECONNREFUSED ::1:${port})`,
   );
 });
 

@@ -35,7 +35,7 @@ function holder(name: string) {
 it.each<[string, Report]>([
   ["no agent is registered", report("cpus:1; mem:32")],
   [
-    "no agent lets tasks have port 80 (see its --resources)",
+    "no agent offers port 80 (see the agents' --resources)",
     report("cpus:1; ports:[80-80]", { lacksTotal: "cpus:1; ports:[80-80]" }, { lacksTotal: "ports:[80-80]" }),
   ],
   [
@@ -47,7 +47,7 @@ it.each<[string, Report]>([
     report("cpus:2; mem:64", { lacksTotal: "cpus:1" }, { lacksTotal: "mem:32" }),
   ],
   [
-    'cpus:2 would fit 3 agents, but h is in use by "a", "b" (and 1 more like it), and h is draining',
+    'cpus:2 would fit on 3 agents, but h is in use by "a", "b" (and 1 more for the same reason), and h is draining',
     report(
       "cpus:2",
       { lacksFree: "cpus:2", holders: [holder("b"), holder("a")] },
