@@ -1,7 +1,8 @@
-import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { mkdir, mkdtemp, open, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { dirname, join } from "node:path";
+import { afterAll, describe, expect, test, vi } from "vitest";
 import { layersOf } from "../../../../src/agents/runtimes/containerd/image-accounts.ts";
 import {
   chainIds,
@@ -9,7 +10,7 @@ import {
   indexEntries,
 } from "../../../../src/agents/runtimes/containerd/images/documents.ts";
 import { normalizeReference } from "../../../../src/agents/runtimes/containerd/images/reference.ts";
-import { indexTar, parsePax } from "../../../../src/agents/runtimes/containerd/images/tar-index.ts";
+import { indexTar } from "../../../../src/agents/runtimes/containerd/images/tar-index.ts";
 import { mergeEnvironment } from "../../../../src/agents/runtimes/containerd/oci-spec.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "tepui-images-"));
@@ -39,7 +40,7 @@ test("chainIds hashes each layer over the one below", () => {
   expect(chainIds([])).toEqual([]);
 });
 
-describe("choose", () => {
+describe("selectPlatformEntry", () => {
   const entry = (digit: string, platform?: object) => ({
     mediaType: "m",
     digest: digestOf(digit),
@@ -50,13 +51,13 @@ describe("choose", () => {
     choose(indexEntries({ manifests }), { os: "linux", architecture: "arm64" }).digest;
   const amd = entry("1", { os: "linux", architecture: "amd64" });
   const arm = entry("2", { os: "linux", architecture: "arm64" });
-  test("takes the platform's, or one that names none, or fails", () => {
+  test("selects the platform's entry, falls back to an entry without a platform, or throws", () => {
     expect(pick(amd, entry("3"), arm)).toBe(digestOf("2"));
     expect(pick(amd, entry("3"))).toBe(digestOf("3"));
     expect(() => pick(amd)).toThrow("linux/arm64");
   });
-  test("refuses digests and descriptors that are none", () => {
-    expect(() => pick({ ...arm, digest: "sha256:../../x" })).toThrow("no sha256 digest");
+  test("rejects invalid digests and descriptors", () => {
+    expect(() => pick({ ...arm, digest: "sha256:../../x" })).toThrow("not a sha256 digest");
     expect(() => pick({ ...arm, size: -1 })).toThrow("incomplete");
   });
 });
@@ -71,7 +72,7 @@ test("mergeEnvironment lets the command override the image, and the image the ag
   ]);
 });
 
-test("layersOf names an overlay's folders from the top", () => {
+test("layersOf lists an overlay's directories, topmost first", () => {
   const options = ["workdir=/w", "upperdir=/u", "lowerdir=/l2:/l1"];
   expect(layersOf([{ type: "overlay", source: "overlay", options }])).toEqual(["/u", "/l2", "/l1"]);
   expect(layersOf([{ type: "bind", source: "/b", options: ["rbind"] }])).toEqual(["/b"]);
@@ -106,14 +107,15 @@ describe("indexTar", () => {
   };
   const end = Buffer.alloc(1024);
 
-  test("finds files by name, and leaves folders and links out", async () => {
+  test("indexes files by name and skips directories and links", async () => {
     const bytes = Buffer.concat([member("d/", "", "5"), member("./a", "hello"), member("l", "", "2"), end]);
     expect(await index(bytes)).toEqual(new Map([["a", { offset: 1024, size: 5 }]]));
   });
-  test("knows long names of GNU tar and of pax", async () => {
+  test("supports GNU and PAX long names", async () => {
     const long = `${"x".repeat(150)}/y`;
     const pax = `${`170 path=${long}`.length + 1} path=${long}\n`;
-    expect(parsePax(Buffer.from(pax))).toEqual({ path: long });
+    const paxOnly = await index(Buffer.concat([member("", pax, "x"), member("cut", "22"), end]));
+    expect([...paxOnly.keys()]).toEqual([long]);
     const bytes = [
       member("", `${long}\0`, "L"),
       member("cut", "1"),
@@ -124,8 +126,42 @@ describe("indexTar", () => {
       [...(await index(Buffer.concat([...bytes, end])))].map(([name, { size }]) => [name, size]),
     ).toEqual([[long, 2]]);
   });
-  test("refuses what is cut short or no archive", async () => {
-    await expect(index(member("a", "x".repeat(600)).subarray(0, 1000))).rejects.toThrow("cut short");
+  test("takes the size from a PAX header and skips global headers", async () => {
+    const data = Buffer.alloc(1024);
+    const headers = [member("", "12 size=600\n", "x"), member("", "9 path=g\n", "g"), header("a", 0, "0")];
+    const entries = await index(Buffer.concat([...headers, data, member("b", "1"), end]));
+    expect(Object.fromEntries(entries)).toEqual({
+      a: { offset: 2560, size: 600 },
+      b: { offset: 4096, size: 1 },
+    });
+  });
+  test.each(["pax", "gnu", "ustar"])("reads only the headers of a %s archive from tar(1)", async (format) => {
+    // ustar can hold a long path only if it can be split into a prefix and a name.
+    const long =
+      format === "ustar" ? `${"d".repeat(90)}/${"f".repeat(90)}` : `${"d".repeat(200)}/${"ü".repeat(80)}`;
+    const files = { [long]: "x".repeat(1_000_001), "index.json": "{}" };
+    const [root, path] = [join(folder, format), join(folder, `${format}.tar`)];
+    await mkdir(dirname(join(root, long)), { recursive: true });
+    for (const [name, text] of Object.entries(files)) await writeFile(join(root, name), text);
+    execFileSync("tar", [`--format=${format}`, "-cf", path, "-C", root, "."]);
+    const file = await open(path);
+    const read = vi.spyOn(file, "read");
+    const entries = await indexTar(file).finally(() => file.close());
+    const bytes = await readFile(path);
+    const contents = [...entries].map(([name, { offset, size }]) => [
+      name,
+      bytes.toString("utf8", offset, offset + size),
+    ]);
+    expect(Object.fromEntries(contents)).toEqual(files);
+    const results = await Promise.all(read.mock.results.map(({ value }) => value));
+    expect(results.reduce((sum, { bytesRead }) => sum + bytesRead, 0)).toBeLessThan(8192);
+  });
+  test("rejects a malformed or oversized extended header", async () => {
+    await expect(index(member("", "path=a", "x"))).rejects.toThrow("PAX header in the archive is malformed");
+    await expect(index(member("", "x".repeat(70_000), "L"))).rejects.toThrow("larger than");
+  });
+  test("rejects a truncated archive and a file that is not a tar archive", async () => {
+    await expect(index(member("a", "x".repeat(600)).subarray(0, 1000))).rejects.toThrow("truncated");
     await expect(index(Buffer.alloc(1024, "text"))).rejects.toThrow("not a tar");
   });
 });

@@ -1,5 +1,5 @@
-// The JSON documents of an image (OCI image specification 1.0 and Docker's equal ones): index, manifest and
-// configuration, checked as far as they are used.
+// Parses an image's index, manifest and config (OCI image spec 1.0 and the Docker equivalents). Only the fields in use
+// are validated.
 import { createHash } from "node:crypto";
 import { MAX_IMAGE_DOCUMENT_BYTES, MAX_INDEX_DEPTH, MAX_LAYERS } from "../../limits.ts";
 import type { Descriptor } from "../methods.ts";
@@ -10,7 +10,7 @@ export interface Platform {
 }
 
 export interface ImageContent {
-  /** Those that lead to the manifest, outermost first. */
+  /** The indexes that lead to the manifest, outermost first. */
   readonly indexes: readonly Descriptor[];
   /** The manifest for this platform. */
   readonly manifest: Descriptor;
@@ -25,14 +25,14 @@ export interface ImageSettings {
   /** `NAME=value`. */
   readonly env: readonly string[];
   readonly user: string;
-  /** Both empty where the image says nothing. */
+  /** Both empty if the image does not set them. */
   readonly entrypoint: readonly string[];
   readonly command: readonly string[];
-  /** Empty where the image says nothing. */
+  /** Empty if the image does not set it. */
   readonly workingFolder: string;
 }
 
-/** Reads a blob as a whole, after a check of its size. */
+/** Reads a whole blob. Its size has already been checked. */
 export type ReadBlob = (descriptor: Descriptor) => Promise<Uint8Array>;
 
 const INDEX_TYPES = new Set([
@@ -41,7 +41,7 @@ const INDEX_TYPES = new Set([
 ]);
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 
-/** Follows an image's target to what this platform is to run. Throws an Error that says what is wrong. */
+/** Resolves an image's target to the manifest and config for the platform. Rejects if the image is invalid. */
 export async function readImage(
   target: Descriptor,
   platform: Platform,
@@ -55,12 +55,12 @@ export async function readImage(
   const { config: settings, rootfs } = await readJson(config, readBlob);
   const diffIds = list(record(rootfs).diff_ids).map(digest);
   if (diffIds.length !== layers.length || layers.length === 0 || layers.length > MAX_LAYERS) {
-    throw new Error(`${layers.length} layers, but ${diffIds.length} in the image's configuration`);
+    throw new Error(`the manifest has ${layers.length} layers, but the image config has ${diffIds.length}`);
   }
   return { indexes, manifest, config, layers, diffIds, settings: readSettings(settings) };
 }
 
-/** Snapshot names as containerd makes them: of the first layer its own digest, then hashes over the chain. */
+/** Computes OCI chain IDs, which containerd uses as snapshot names. */
 export function chainIds(diffIds: readonly string[]): readonly string[] {
   const chain: string[] = [];
   for (const diffId of diffIds) {
@@ -90,19 +90,19 @@ async function findManifest(
   above: Descriptor[],
 ): Promise<Descriptor> {
   if (!INDEX_TYPES.has(target.mediaType)) return target;
-  if (above.length >= MAX_INDEX_DEPTH) throw new Error("image indexes are nested too deep");
+  if (above.length >= MAX_INDEX_DEPTH) throw new Error("image indexes are nested too deeply");
   above.push(target);
   const chosen = choose(indexEntries(await readJson(target, readBlob)), platform);
   return await findManifest(chosen, platform, readBlob, above);
 }
 
-/** The entry for the platform; failing that, one that names none. */
+/** Selects the entry for the platform, or else an entry without a platform. */
 export function choose(entries: readonly IndexEntry[], platform: Platform): Descriptor {
   const fits = (entry: IndexEntry) =>
     entry.platform?.os === platform.os && entry.platform.architecture === platform.architecture;
   const found = entries.find(fits) ?? entries.find((entry) => entry.platform === undefined);
   if (found === undefined)
-    throw new Error(`nothing for ${platform.os}/${platform.architecture} in the image`);
+    throw new Error(`the image has no manifest for ${platform.os}/${platform.architecture}`);
   return { mediaType: found.mediaType, digest: found.digest, size: found.size };
 }
 
@@ -120,7 +120,7 @@ function readSettings(value: unknown): ImageSettings {
 }
 
 async function readJson(of: Descriptor, readBlob: ReadBlob): Promise<Record<string, unknown>> {
-  if (of.size > MAX_IMAGE_DOCUMENT_BYTES) throw new Error(`${of.digest} has ${of.size} bytes, too many`);
+  if (of.size > MAX_IMAGE_DOCUMENT_BYTES) throw new Error(`${of.digest} is too large (${of.size} bytes)`);
   return parseDocument(await readBlob(of));
 }
 
@@ -138,17 +138,17 @@ function descriptor(value: unknown): Descriptor {
 
 function digest(value: unknown): string {
   if (typeof value !== "string" || !DIGEST.test(value))
-    throw new Error(`"${String(value)}" is no sha256 digest`);
+    throw new Error(`"${String(value)}" is not a sha256 digest`);
   return value;
 }
 
 function record(value: unknown): Record<string, unknown> {
   if (typeof value !== "object" || value === null || Array.isArray(value))
-    throw new Error("an object is missing");
+    throw new Error("expected a JSON object");
   return value as Record<string, unknown>;
 }
 
 function list(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw new Error("a list is missing");
+  if (!Array.isArray(value)) throw new Error("expected a JSON array");
   return value;
 }
