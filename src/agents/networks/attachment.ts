@@ -1,4 +1,5 @@
-// One interface of a container in one network: CNI's plugins in their order, and back.
+// Attaches one container interface to one network by running the network's CNI plugins in order, and detaches it in
+// reverse.
 import { hostAddressLabel } from "../../contract/host-address-label.ts";
 import {
   isAtLeast,
@@ -12,35 +13,35 @@ import { findPlugin, runProgram } from "./programs.ts";
 import type { NetworkWish } from "./types.ts";
 import { protocolsOf } from "./wishes.ts";
 
-/** On record before any plugin is called: taking away needs the same that adding had. */
+/** Persisted before any plugin runs, because DEL needs the same input as ADD. */
 export interface Attachment {
   readonly interface: string;
   readonly network: string;
   readonly version: string;
   readonly plugins: readonly PluginConfiguration[];
   readonly pluginFolders: readonly string[];
-  /** By CNI's names of them, for the plugins that have said that they take them. */
+  /** Capability arguments by CNI name. Each is passed only to the plugins that declare it. */
   readonly capabilities: JsonObject;
-  /** Of the last plugin that has added. */
+  /** The result of the last successful ADD. */
   result?: JsonObject;
 }
 
-/** Where the plugins act. */
+/** The container and network namespace that the plugins operate on. */
 export interface Place {
   readonly containerId: string;
-  /** Path; empty if it is gone. */
+  /** Path of the network namespace; empty if it no longer exists. */
   readonly namespace: string;
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Plugins that publish no ports, whatever they are told. */
+/** Plugins that are known not to support port mappings. */
 const WITHOUT_PORTS: ReadonlySet<string> = new Set(
   "bandwidth bridge dummy firewall host-device ipvlan loopback macvlan ptp sbr tap tuning vlan vrf".split(
     " ",
   ),
 );
 
-/** Rejects if the network cannot be as wished. Nothing is changed. */
+/** Rejects if the network cannot satisfy the request. Has no side effects. */
 export async function planAttachment(
   index: number,
   wish: NetworkWish,
@@ -53,7 +54,7 @@ export async function planAttachment(
     (plugin) => !WITHOUT_PORTS.has(plugin.type) || isAble(plugin, "portMappings"),
   );
   if ("portMappings" in capabilities && !publishes) {
-    throw new Error(`the network "${wish.name}" has no plugin that publishes ports, such as portmap`);
+    throw new Error(`the network "${wish.name}" has no plugin that supports port mappings, such as portmap`);
   }
   const args = { [MESOS_ARGS]: { network_info: wish.info } };
   return {
@@ -69,7 +70,7 @@ export async function planAttachment(
   };
 }
 
-/** The newest that all know. They are asked only if there is a choice. */
+/** The newest CNI version that all plugins support. Queries the plugins only if there is a choice. */
 async function commonVersion(versions: readonly string[], programs: readonly string[]): Promise<string> {
   const [newest = "", ...older] = versions;
   if (older.length === 0) return newest;
@@ -111,20 +112,23 @@ function isAble({ capabilities }: PluginConfiguration, name: string): boolean {
   return isObject(capabilities) && capabilities[name] === true;
 }
 
-/** Adds the container, plugin by plugin. @param save is called after each, before the next */
+/**
+ * Runs ADD for each plugin in order.
+ * @param save called after each plugin, before the next one runs
+ */
 export async function attach(attachment: Attachment, place: Place, save: () => Promise<void>): Promise<void> {
   for (const plugin of attachment.plugins) {
     const result = await callPlugin("ADD", attachment, plugin, place);
     if (result === undefined)
       throw new Error(
-        `the CNI plugin "${plugin.type}" of the network "${attachment.network}" told no result`,
+        `the CNI plugin "${plugin.type}" of the network "${attachment.network}" returned no result`,
       );
     attachment.result = result;
     await save();
   }
 }
 
-/** Takes back what `attach` did, however far it got. Rejects if something may be left; then it may be called again. */
+/** Undoes a complete or partial `attach`. Rejects if any DEL fails, and can then be retried. */
 export async function detach(attachment: Attachment, place: Place): Promise<void> {
   const faults: unknown[] = [];
   for (const plugin of attachment.plugins.toReversed()) {
@@ -157,7 +161,7 @@ async function callPlugin(
   const { msg, details } = jsonOf(ended.stdout) ?? {};
   const told = [msg, details].filter((text) => typeof text === "string" && text !== "").join("; ");
   const hint = told.includes('"iptables": executable file not found')
-    ? "; Debian has it in the package iptables"
+    ? "; install the Debian package iptables"
     : "";
   const why = `${told || ended.stderr.trim() || ended.end}${hint}`;
   throw new Error(`the CNI plugin "${plugin.type}" of the network "${attachment.network}" failed: ${why}`);
@@ -170,7 +174,7 @@ function requestOf(
 ): JsonObject {
   const { capabilities: _, ...own } = plugin;
   const wanted = Object.entries(capabilities).filter(([name]) => isAble(plugin, name));
-  // Plugins of older versions are told of earlier results only when they add.
+  // Before CNI 0.4.0, plugins get prevResult only for ADD.
   const knowsResult = result !== undefined && (command === "ADD" || isAtLeast(version, "0.4.0"));
   return {
     ...own,

@@ -1,33 +1,33 @@
-// CNI network configurations as operators keep them: a folder of .conf, .json and .conflist files, read anew each time.
+// Reads CNI network configurations from a directory of .conf, .json and .conflist files. Nothing is cached.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../edge/empty-folder.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** What one plugin is told; further fields are its own. */
+/** A plugin's configuration. All other fields are plugin-specific. */
 export interface PluginConfiguration extends JsonObject {
   readonly type: string;
 }
 
 export interface NetworkConfiguration {
   readonly name: string;
-  /** Those of the CNI specification that it may be used with, newest first. Not empty. */
+  /** Supported versions of the CNI specification, newest first. Not empty. */
   readonly versions: readonly string[];
-  /** In the order in which they add a container. Not empty. */
+  /** In ADD order. Not empty. */
   readonly plugins: readonly PluginConfiguration[];
 }
 
 const FILE = /\.(conf|json|conflist)$/;
-/** What a file without a version means. */
+/** The default for a file without a version. */
 const OLDEST_VERSION = "0.1.0";
-/** Versions from 2.0 on may mean anything. */
+/** Versions from 2.0 on may be incompatible. */
 const KNOWN_VERSION = /^[01]\.\d+\.\d+$/;
 
 export interface Configured {
-  /** By name; of several files with one name, the first counts. */
+  /** By name. If several files use the same name, the first one wins. */
   readonly networks: ReadonlyMap<string, NetworkConfiguration>;
-  /** Files that are none, with the reason. */
+  /** One message per invalid file. */
   readonly faults: readonly string[];
 }
 
@@ -54,30 +54,33 @@ async function filesIn(folder: string): Promise<readonly string[]> {
   }
 }
 
-/** One plugin, or a list of them. @throws Error that says what is wrong */
+/**
+ * Parses a single-plugin configuration or a configuration list.
+ * @throws Error if it is invalid
+ */
 export function readConfiguration(text: string): NetworkConfiguration {
   const whole: unknown = JSON.parse(text.replace(/^\uFEFF/, ""));
-  if (!isObject(whole)) throw new Error("it is no JSON object");
+  if (!isObject(whole)) throw new Error("expected a JSON object");
   const { name, cniVersion = OLDEST_VERSION, cniVersions = [], plugins = [whole] } = whole;
   if (typeof name !== "string" || !/^[A-Za-z0-9][\w.-]*$/.test(name))
-    throw new Error('it has no "name", or a strange one');
+    throw new Error('"name" is missing or invalid');
   const versions = [cniVersion, ...(Array.isArray(cniVersions) ? cniVersions : [])].filter(isKnownVersion);
-  if (versions.length === 0) throw new Error(`its "cniVersion" ${JSON.stringify(cniVersion)} is not known`);
-  if (!Array.isArray(plugins) || plugins.length === 0) throw new Error('its "plugins" are no list');
+  if (versions.length === 0) throw new Error(`unsupported "cniVersion" ${JSON.stringify(cniVersion)}`);
+  if (!Array.isArray(plugins) || plugins.length === 0) throw new Error('"plugins" must be a non-empty list');
   return { name, versions: [...new Set(versions)].sort(newestFirst), plugins: plugins.map(asPlugin) };
 }
 
 function asPlugin(plugin: unknown): PluginConfiguration {
   const type = isObject(plugin) ? plugin.type : undefined;
   if (!isObject(plugin) || typeof type !== "string" || !/^[\w.-]+$/.test(type) || /^\.+$/.test(type)) {
-    throw new Error('a plugin has no "type" that could be the name of its program');
+    throw new Error('the "type" of a plugin is missing or is not a valid executable name');
   }
   if (isObject(plugin.args) && MESOS_ARGS in plugin.args)
-    throw new Error(`"${MESOS_ARGS}" in its "args" is the agent's to set`);
+    throw new Error(`"${MESOS_ARGS}" in "args" is reserved for the agent`);
   return { ...plugin, type };
 }
 
-/** Where plugins find what the framework has said of the network. */
+/** The key in `args` under which plugins receive the framework's NetworkInfo. */
 export const MESOS_ARGS = "org.apache.mesos";
 
 function isKnownVersion(version: unknown): version is string {

@@ -1,4 +1,4 @@
-// `--default-container-dns`, as Mesos reads it: which servers containers ask in which network, unless its plugin says so.
+// Parses `--default-container-dns` in Mesos' format: DNS settings per network, used unless the CNI result has its own.
 import { isObject } from "./configurations.ts";
 import { type Dns, readDns } from "./results.ts";
 import type { NetworkWish } from "./types.ts";
@@ -6,7 +6,7 @@ import type { NetworkWish } from "./types.ts";
 interface Row {
   readonly list: "mesos" | "docker";
   readonly mode: string;
-  /** Undefined for all that have no row of their own. */
+  /** Undefined for the fallback entry, which applies to networks without their own. */
   readonly network: string | undefined;
   readonly dns: Dns;
 }
@@ -15,13 +15,12 @@ export type DefaultDns = readonly Row[];
 
 const MODES = { mesos: ["CNI"], docker: ["BRIDGE", "USER"] } as const;
 
-/** @throws Error that says what is wrong */
+/** @throws Error if the value is invalid */
 export function parseDefaultDns(text: string): DefaultDns {
   const whole: unknown = JSON.parse(text);
-  if (!isObject(whole)) throw new Error('it must be an object with the lists "mesos" and "docker"');
+  if (!isObject(whole)) throw new Error('expected an object with the lists "mesos" and "docker"');
   const strange = Object.keys(whole).find((key) => key !== "mesos" && key !== "docker");
-  if (strange !== undefined)
-    throw new Error(`it has "${strange}", and should have "mesos" and "docker" only`);
+  if (strange !== undefined) throw new Error(`unknown key "${strange}"; expected only "mesos" and "docker"`);
   return (["mesos", "docker"] as const).flatMap((list) => {
     const rows = whole[list] ?? [];
     if (!Array.isArray(rows)) throw new Error(`"${list}" must be a list`);
@@ -33,10 +32,12 @@ function readRow(list: Row["list"], row: unknown): Row {
   const { network_mode: mode, network_name: network, dns } = isObject(row) ? row : {};
   const modes: readonly unknown[] = MODES[list];
   if (typeof mode !== "string" || !modes.includes(mode))
-    throw new Error(`a "network_mode" in "${list}" must be ${modes.join(" or ")}`);
+    throw new Error(`"network_mode" in "${list}" must be ${modes.join(" or ")}`);
   const servers = readDns(dns);
   if (Object.values(servers).every((value) => value.length === 0))
-    throw new Error(`a row in "${list}" has no "nameservers", "search", "domain" or "options" in its "dns"`);
+    throw new Error(
+      `an entry in "${list}" has no "nameservers", "search", "domain" or "options" in its "dns"`,
+    );
   return {
     list,
     mode,

@@ -1,5 +1,5 @@
-// The resolv.conf of containers on the host's network. It names the agent's DNS server on a loopback address, so that these
-// containers resolve the names of tasks as those with a network of their own do.
+// The resolv.conf for containers on the host network. It points to the agent's DNS server on a loopback address, so
+// that these containers can resolve task names like containers with their own network namespace.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
@@ -7,9 +7,10 @@ import type { NameServers } from "../ports.ts";
 import { dnsOfLines, overrideResolvConf } from "./resolv-conf.ts";
 
 /**
- * Outside names must resolve while the agent is down. Masters on port 53 do that; without them the host's servers remain. They
- * are not added otherwise, because musl asks all servers at once and takes the first NXDOMAIN.
- * @param servers the agent's, then the masters'
+ * External names must still resolve while the agent is down. Masters that serve DNS on port 53 ensure that; without
+ * them, the host's name servers are the fallback. They are omitted otherwise, because musl queries all servers in
+ * parallel and accepts the first NXDOMAIN.
+ * @param servers the agent's address, followed by the masters'
  */
 export function hostNetworkResolvConf(ofHost: string, servers: readonly string[]): string {
   const fallbacks = servers.length > 1 ? [] : (dnsOfLines(ofHost.split("\n")).nameservers ?? []);
@@ -19,7 +20,7 @@ export function hostNetworkResolvConf(ofHost: string, servers: readonly string[]
 export class HostResolver {
   readonly #file: string;
   readonly #servers: NameServers;
-  /** Derived from the file's path: stable across restarts, and different for each agent of a machine. */
+  /** Derived from the file's path: stable across restarts, and different for each agent on a host. */
   readonly #address: string;
   #writing: Promise<unknown> = Promise.resolve();
 
@@ -30,12 +31,14 @@ export class HostResolver {
     this.#address = `127.53.${high}.${(low % 254) + 1}`;
   }
 
-  /** Serves the containers that an earlier process of the agent started. */
+  /** Resumes serving DNS for containers that were started before the agent restarted. */
   async resume(): Promise<void> {
     if (existsSync(this.#file)) await this.#servers.resume([this.#address]);
   }
 
-  /** @returns the file's path; null if the cluster has no DNS or the disk is full, and the host's file has to do */
+  /**
+   * @returns the file's path; null if the cluster has no DNS or the disk is full, in which case the host's file is used
+   */
   resolvConf(): Promise<string | null> {
     const written = this.#writing.then(() => this.#write()).catch(() => null);
     this.#writing = written;
@@ -47,7 +50,7 @@ export class HostResolver {
     if (servers.length === 0) return null;
     const text = hostNetworkResolvConf(await readFile("/etc/resolv.conf", "utf8"), servers);
     if (text === (await readFile(this.#file, "utf8").catch(() => null))) return this.#file;
-    // Running containers keep the file that they have mounted.
+    // Replace by rename, so that running containers keep the file that they have mounted.
     await writeFile(`${this.#file}.new`, text, { mode: 0o644 });
     await rename(`${this.#file}.new`, this.#file);
     return this.#file;

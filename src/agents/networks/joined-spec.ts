@@ -1,4 +1,4 @@
-// What a container is told of the network that was made for it, and how it shares that of another.
+// Adds a joined network to a container spec, and lets a nested container share its parent's network.
 import type { ContainerSpec } from "../runtime.ts";
 import type { JoinedNetwork, NetworkWishes } from "./types.ts";
 
@@ -8,7 +8,7 @@ export function withNetwork(spec: ContainerSpec, joined: JoinedNetwork): Contain
   return { ...spec, joined, environment: { ...own, ...spec.environment } };
 }
 
-/** What a container in that one wishes, to have its network. */
+/** The network spec with which another container shares this container's network. */
 export function sharedNetwork({ id, network }: ContainerSpec): NetworkWishes | undefined {
   return network === undefined ? undefined : { ...network, owner: network.owner ?? id };
 }

@@ -1,12 +1,12 @@
-// Limits of what is done for containers' networks, with the unit in the name.
+// Limits and timeouts for container networking. Units are in the names.
 
-/** A plugin, or another program of the network's, that takes longer is killed. */
+/** Timeout after which a CNI plugin or other network command is killed. */
 export const PLUGIN_MS_MAX = 60_000;
-/** Printed by a plugin; one that prints more is killed. */
+/** A plugin that writes more output than this is killed. */
 export const PLUGIN_OUTPUT_BYTES_MAX = 1024 * 1024;
-/** Containers whose networks are made or removed at one time; others wait. */
+/** Maximum number of concurrent network setups and teardowns; the rest are queued. */
 export const NETWORK_CHANGES_IN_FLIGHT_MAX = 4;
-/** What an agent that died had begun may take this long to end by itself; then it is killed. */
+/** Grace period for plugins left running by a crashed agent, after which they are killed. */
 export const ORPHANED_PLUGINS_MS_MAX = 10_000;
-/** Between two looks whether it has. */
+/** Interval for polling whether those plugins have exited. */
 export const ORPHANED_PLUGINS_POLL_MS = 50;

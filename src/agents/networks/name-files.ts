@@ -1,4 +1,4 @@
-// The files by which a container with a network of its own knows itself and finds others: hosts, hostname, resolv.conf.
+// Writes hosts, hostname and resolv.conf for a container with its own network namespace.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { overrideResolvConf } from "./resolv-conf.ts";
@@ -6,10 +6,10 @@ import type { Dns } from "./results.ts";
 import type { JoinedNetwork } from "./types.ts";
 
 const HOST_RESOLVER = "/etc/resolv.conf";
-/** What systemd-resolved asks itself; the file above names only its own address then. */
+/** Lists systemd-resolved's upstream servers. With systemd-resolved, /etc/resolv.conf lists only the local stub. */
 const RESOLVED_RESOLVER = "/run/systemd/resolve/resolv.conf";
 
-/** @param dns replaces the machine's settings, each by itself */
+/** @param dns overrides the host's settings field by field */
 export async function writeNameFiles(
   folder: string,
   hostname: string,
@@ -32,7 +32,7 @@ export async function writeNameFiles(
   return names.map(([name]) => ({ source: join(folder, name), target: `/etc/${name}` }));
 }
 
-/** A server on the machine's loopback cannot be reached from another network namespace. */
+/** Avoids name servers on the host's loopback interface, which other network namespaces cannot reach. */
 async function hostResolver({ nameservers = [] }: Dns): Promise<string> {
   const [own, resolved] = await Promise.all(
     [HOST_RESOLVER, RESOLVED_RESOLVER].map((path) => readFile(path, "utf8").catch(() => "")),

@@ -1,9 +1,9 @@
-// A network namespace that is there without a process in it: a mount on a file holds it.
+// Persistent network namespaces: a bind mount on a file keeps the namespace alive without a process.
 import { realpath, writeFile } from "node:fs/promises";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { runProgram } from "./programs.ts";
 
-/** @param path absolute; a file is made there */
+/** @param path absolute path of the file to create */
 export async function makeNamespace(
   path: string,
   environment: Readonly<Record<string, string>>,
@@ -17,7 +17,7 @@ export async function isNamespace(path: string): Promise<boolean> {
   return real !== null && (await isMountPoint(real));
 }
 
-/** It goes with the last process that is in it. No error if there is none. */
+/** Unmounts the namespace, which the kernel destroys when its last process exits. Idempotent. */
 export async function releaseNamespace(
   path: string,
   environment: Readonly<Record<string, string>>,

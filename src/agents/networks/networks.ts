@@ -1,5 +1,5 @@
-// Networks of containers, made with CNI's plugins. Each has a folder below the agent's work folder, which holds its network
-// namespace, what was made, and the container's files of name resolution.
+// Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
+// directory with its network namespace, its attachment record and its name resolution files.
 import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Tracer } from "../../kernel/ports.ts";
@@ -20,30 +20,30 @@ import type { JoinedNetwork, NetworkWish, NetworkWishes } from "./types.ts";
 import { BRIDGE, hasPorts } from "./wishes.ts";
 
 export interface NetworksOptions {
-  /** Below the work folder: it outlives the agent and belongs to it alone. */
+  /** Under the work directory. Must survive restarts and must not be shared with another agent. */
   readonly folder: string;
   readonly settings: NetworkSettings;
-  /** Containers ask them unless their network or the settings name others; the machine's if left out. */
+  /** Used unless the CNI result or `defaultDns` sets name servers. Defaults to the host's name servers. */
   readonly nameServers?: NameServers;
   readonly hostResolver?: HostResolver;
   readonly tracer: Tracer;
 }
 
 export interface NetworkSettings {
-  /** Folder of CNI network configurations. */
+  /** Directory of CNI network configurations. */
   readonly configurations: string;
-  /** Folders of CNI's plugins, in the order in which they are looked through. */
+  /** Directories of CNI plugins, in search order. */
   readonly plugins: readonly string[];
-  /** Of the agent's own bridge; null for one that this machine has no route to. */
+  /** Subnet of the default bridge; null to pick a subnet that the host has no route to. */
   readonly bridgeSubnet: Subnet | null;
   readonly defaultDns: DefaultDns;
 }
 
 export const DEFAULT_CONFIGURATIONS = "/etc/cni/net.d";
-/** Debian's, and that of CNI's own releases. */
+/** The locations used by Debian and by upstream CNI releases. */
 export const DEFAULT_PLUGINS: readonly string[] = ["/usr/lib/cni", "/opt/cni/bin"];
 
-/** Nothing is touched before the first call. */
+/** Has no side effects until a method is called. */
 export function createNetworks(options: NetworksOptions): Networks {
   return new CniNetworks(options);
 }
@@ -61,7 +61,7 @@ class CniNetworks implements Networks {
   readonly #hostResolver: HostResolver | undefined;
   readonly #tracer: Tracer;
   readonly #slots = new Slots(NETWORK_CHANGES_IN_FLIGHT_MAX);
-  /** The latest change of each owner's network: one after the other. */
+  /** The latest operation on each owner's network. Operations are serialized per owner. */
   readonly #changes = new Map<ContainerId, Promise<unknown>>();
   readonly #firsts = new Map<string, Promise<void>>();
   #orphans: Promise<void> | undefined;
@@ -78,7 +78,7 @@ class CniNetworks implements Networks {
     return this.#change(owner, async () => {
       const found = await this.#find(owner);
       if (found !== null) return found;
-      // An agent that died had begun it.
+      // Clean up a partial setup left by a crashed agent.
       await this.#remove(owner);
       try {
         return await this.#make(owner, wishes);
@@ -132,13 +132,13 @@ class CniNetworks implements Networks {
   }
 
   async #make(owner: ContainerId, { networks, hostname = owner }: NetworkWishes): Promise<JoinedNetwork> {
-    if (process.getuid?.() !== 0) throw new Error("a network of its own needs an agent that runs as root");
+    if (process.getuid?.() !== 0) throw new Error("container networking requires an agent that runs as root");
     const folder = this.#folderOf(owner);
     const record: NetworkRecord = { version: 1, attachments: await this.#plan(networks) };
     await writeRecord(folder, record);
     const place = this.#placeOf(owner);
     await makeNamespace(place.namespace, place.environment);
-    // It goes with the namespace, and need not be on record.
+    // The loopback interface is destroyed with the namespace, so it is not recorded.
     const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#ownPlugins());
     await attach({ ...loopback, interface: "lo" }, place, async () => undefined);
     for (const attachment of record.attachments) {
@@ -151,8 +151,8 @@ class CniNetworks implements Networks {
   }
 
   /**
-   * What all containers of a network share, such as chains of rules, its plugins make for the first one: were there two at
-   * once, they might make it twice.
+   * The first ADD on a network runs alone. It creates shared state such as iptables chains, which concurrent ADDs could
+   * create twice.
    */
   async #attach(attachment: Attachment, place: Place, save: () => Promise<void>): Promise<void> {
     const first = this.#firsts.get(attachment.network);
@@ -186,15 +186,16 @@ class CniNetworks implements Networks {
     );
   }
 
-  /** An operator's folder may have nothing but plugins of his own. */
+  /** Adds the default directories, because the configured ones may contain only custom plugins. */
   #ownPlugins(): readonly string[] {
     return [...new Set([...this.#settings.plugins, ...DEFAULT_PLUGINS])];
   }
 
   #unknown(name: string, names: readonly string[], faults: readonly string[]): string {
-    const others = names.length === 0 ? "" : `; there are ${names.map((each) => `"${each}"`).join(", ")}`;
-    const broken = faults.length === 0 ? "" : `; not read: ${faults.join("; ")}`;
-    return `there is no CNI network "${name}" in ${this.#settings.configurations}${others}${broken}`;
+    const others =
+      names.length === 0 ? "" : `; available networks: ${names.map((each) => `"${each}"`).join(", ")}`;
+    const broken = faults.length === 0 ? "" : `; invalid files: ${faults.join("; ")}`;
+    return `CNI network "${name}" not found in ${this.#settings.configurations}${others}${broken}`;
   }
 
   async #describe(
@@ -235,7 +236,7 @@ class CniNetworks implements Networks {
       await detach(attachment, { ...place, namespace }).catch((error: unknown) => faults.push(error));
     }
     await releaseNamespace(place.namespace, place.environment);
-    // What a plugin could not take away is tried again when the agent starts the next time.
+    // Keep the record after a failed DEL, so that the next agent start retries it.
     if (faults.length > 0) throw faults[0];
     await removeRecord(folder);
   }
@@ -253,13 +254,13 @@ class CniNetworks implements Networks {
   }
 }
 
-/** At which the agent answers for names, or another one of this machine. */
+/** The gateway addresses on which this agent, or another agent on this host, serves DNS. */
 function answeredGateways({ attachments, nameServers = [] }: NetworkRecord): readonly string[] {
   const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
   return gateways.filter((gateway) => nameServers.includes(gateway));
 }
 
-/** Of several networks, the last word counts where there can be one only. */
+/** Concatenates the lists of several networks. For `domain`, the last network wins. */
 function mergedDns(all: readonly Dns[]): Dns {
   const list = (name: "nameservers" | "search" | "options") => [
     ...new Set(all.flatMap((dns) => dns[name] ?? [])),

@@ -1,12 +1,15 @@
-// Programs that an agent had begun when it was killed go on: what they do must be over before it is taken back.
+// CNI plugins keep running when their agent is killed. They must exit before their changes can be rolled back.
 import { readdir, readFile } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { ORPHANED_PLUGINS_MS_MAX, ORPHANED_PLUGINS_POLL_MS } from "./limits.ts";
 
-/** In the environment of every program that is run for the networks of a folder, and of its children. */
+/**
+ * Environment variable that marks this agent's network commands and their children. Its value is the networks
+ * directory.
+ */
 export const MARK = "TEPUI_NETWORKS";
 
-/** Waits for them, and then kills those that are left. To be called before this process has begun any. */
+/** Waits for orphaned plugins to exit and kills them after a timeout. Call it before this process starts any plugin. */
 export async function endOrphanedPlugins(mark: string): Promise<void> {
   const deadline = Date.now() + ORPHANED_PLUGINS_MS_MAX;
   for (;;) {
@@ -24,7 +27,7 @@ async function marked(mark: string): Promise<readonly number[]> {
     .filter((pid) => Number.isInteger(pid) && pid !== process.pid);
   const found = await Promise.all(
     pids.map(async (pid) => {
-      // One that has ended meanwhile has none; nor has one that has ended and is not yet collected.
+      // Exited processes and zombies have no environment.
       const environment = await readFile(`/proc/${pid}/environ`, "utf8").catch(() => "");
       return environment.split("\0").includes(variable) ? [pid] : [];
     }),

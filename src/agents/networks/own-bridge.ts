@@ -1,5 +1,5 @@
-// The bridge network that an agent has without any configuration: containers reach each other and the world, and their
-// published ports are reached from other machines. Agents of one machine with the same subnet share it.
+// The default bridge network, which needs no configuration. Containers can reach each other and external hosts, and
+// other hosts can reach their mapped ports. Agents on one host with the same subnet share the bridge.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { NetworkConfiguration } from "./configurations.ts";
@@ -15,12 +15,12 @@ interface Route extends Subnet {
 }
 
 const ROUTES_FILE = "/proc/net/route";
-/** Tried in turn where the operator names none: 10.209.0.0/16 to 10.239.0.0/16. */
+/** Tried in order if no subnet is configured: 10.209.0.0/16 to 10.239.0.0/16. */
 const CANDIDATES = Array.from(
   { length: 31 },
   (_, i): Subnet => ({ address: addressOf(10, 209 + i), prefix: 16 }),
 );
-/** Room for a few containers at least. */
+/** Leaves addresses for at least a few containers. */
 const PREFIX_MAX = 29;
 const PREFIX_MIN = 8;
 
@@ -28,13 +28,16 @@ function addressOf(a: number, b: number, c = 0, d = 0): number {
   return a * 2 ** 24 + b * 2 ** 16 + c * 2 ** 8 + d;
 }
 
-/** `10.209.0.0/16`. @throws Error */
+/**
+ * Parses CIDR notation such as `10.209.0.0/16`.
+ * @throws Error if it is invalid
+ */
 export function parseSubnet(text: string): Subnet {
   const match = /^\s*(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})\s*$/.exec(text);
   const [a = 256, b = 256, c = 256, d = 256, prefix = 33] = (match ?? []).slice(1).map(Number);
   if ([a, b, c, d].some((part) => part > 255) || prefix < PREFIX_MIN || prefix > PREFIX_MAX) {
     throw new Error(
-      `"${text}" is no IPv4 subnet such as 10.209.0.0/16, with a prefix from ${PREFIX_MIN} to ${PREFIX_MAX}`,
+      `"${text}" is not an IPv4 subnet such as 10.209.0.0/16 with a prefix length from ${PREFIX_MIN} to ${PREFIX_MAX}`,
     );
   }
   return { address: networkOf(addressOf(a, b, c, d), prefix), prefix };
@@ -50,21 +53,22 @@ function subnetText({ address, prefix }: Subnet): string {
 }
 
 /**
- * Rejects if this machine has a route to the subnet. @param subnet null for the first to which it has none
- * @param publishes whether the container has ports to publish
+ * Rejects if the subnet overlaps with a route of this host.
+ * @param subnet null to use the first candidate without a conflict
+ * @param publishes whether the container has port mappings
  */
 export async function ownBridge(subnet: Subnet | null, publishes: boolean): Promise<NetworkConfiguration> {
   const routes = readRoutes(await readFile(ROUTES_FILE, "latin1"));
   const free = (subnet === null ? CANDIDATES : [subnet]).find((each) => rivalOf(each, routes) === undefined);
   if (free !== undefined) return configurationOf(free, publishes);
   if (subnet === null)
-    throw new Error("this machine has routes to all subnets that a bridge could have: set --bridge-subnet");
+    throw new Error("all default bridge subnets overlap with routes of this host: set --bridge-subnet");
   const rival = rivalOf(subnet, routes);
-  const where = rival === undefined ? "" : `${subnetText(rival)} of ${rival.device}`;
+  const where = rival === undefined ? "" : `${subnetText(rival)} on ${rival.device}`;
   throw new Error(`--bridge-subnet ${subnetText(subnet)} overlaps with ${where}`);
 }
 
-/** The default route is none to a network; that of the bridge itself is there after its first container. */
+/** Ignores the default route and the bridge's own route, which exists once a container has been attached. */
 function rivalOf(subnet: Subnet, routes: readonly Route[]): Route | undefined {
   return routes.find((route) => {
     if (route.prefix === 0 || route.device === deviceOf(subnet)) return false;
@@ -73,7 +77,9 @@ function rivalOf(subnet: Subnet, routes: readonly Route[]): Route | undefined {
   });
 }
 
-/** Lines of the kernel's table: device, destination, gateway, flags …, mask; numbers in hexadecimal, last byte first. */
+/**
+ * Parses /proc/net/route. Columns: device, destination, gateway, flags, …, mask. Numbers are little-endian hexadecimal.
+ */
 export function readRoutes(table: string): readonly Route[] {
   return table
     .trim()
@@ -91,7 +97,7 @@ function littleEndian(hex: string): number {
   return Number.parseInt(hex.match(/../g)?.toReversed().join("") ?? "0", 16);
 }
 
-/** Linux allows 15 characters. */
+/** Linux limits interface names to 15 characters. */
 function deviceOf(subnet: Subnet): string {
   return `tepui-${createHash("sha256").update(subnetText(subnet)).digest("hex").slice(0, 8)}`;
 }
@@ -112,14 +118,14 @@ function configurationOf(subnet: Subnet, publishes: boolean): NetworkConfigurati
         bridge: device,
         isGateway: true,
         ipMasq: true,
-        // A container reaches its own published ports, too.
+        // Lets a container reach its own mapped ports.
         hairpinMode: true,
         capabilities: { ips: true },
         ipam,
       },
-      // Docker, for one, has the kernel drop what is forwarded for others.
+      // Needed where the FORWARD policy is DROP, for example on hosts with Docker.
       { type: "firewall" },
-      // It takes its time even if there is nothing to do.
+      // portmap is slow even without any mappings.
       ...(publishes ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
     ],
   };

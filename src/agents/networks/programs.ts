@@ -1,4 +1,4 @@
-// Programs that the networks are made with: CNI's plugins and Linux' tools, run to their end.
+// Finds and runs CNI plugins and Linux networking commands.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { access, constants } from "node:fs/promises";
@@ -11,11 +11,14 @@ export interface ProgramEnd {
   readonly isWell: boolean;
   readonly stdout: string;
   readonly stderr: string;
-  /** In words. */
+  /** The exit code or signal, formatted for error messages. */
   readonly end: string;
 }
 
-/** Rejects if there is no such program. @param environment beside the agent's PATH */
+/**
+ * Rejects if the program is not found.
+ * @param environment added to the agent's PATH variable
+ */
 export async function runProgram(
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
@@ -28,7 +31,7 @@ export async function runProgram(
     timeout: PLUGIN_MS_MAX,
     killSignal: "SIGKILL",
   });
-  // One that ends without reading it is judged by its end.
+  // Ignore EPIPE: if the program exits without reading its input, the exit status decides.
   child.stdin.on("error", () => undefined).end(input);
   const printed = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
@@ -40,29 +43,29 @@ export async function runProgram(
   try {
     const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
     const end =
-      signal === null ? `exit code ${code}` : `signal ${signal}, after ${PLUGIN_MS_MAX} ms at the latest`;
+      signal === null ? `exit code ${code}` : `killed by ${signal} (the timeout is ${PLUGIN_MS_MAX} ms)`;
     return { ...printed, isWell: code === 0, end };
   } catch (error) {
-    if (hasCode(error, "ENOENT")) throw new Error(`the agent has no program "${program}"`);
+    if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" was not found on the agent`);
     throw error;
   }
 }
 
-/** Absolute path of a plugin's program. Rejects with a text that says where it was looked for. */
+/** Returns the absolute path of a plugin's executable. Rejects with an error that lists the paths tried. */
 export async function findPlugin(type: string, folders: readonly string[]): Promise<string> {
   for (const folder of folders) {
     const path = join(folder, type);
     if (await isExecutable(path)) return path;
   }
   throw new Error(
-    `there is no CNI plugin ${folders.map((folder) => join(folder, type)).join(" or ")}; ${whereFrom(type)}`,
+    `CNI plugin not found at ${folders.map((folder) => join(folder, type)).join(" or ")}; ${whereFrom(type)}`,
   );
 }
 
 function whereFrom(type: string): string {
   return type === "mesos-cni-port-mapper"
-    ? 'it comes with Mesos, in libexec/mesos; the common plugin "portmap" publishes ports, too'
-    : "Debian has the common ones in the package containernetworking-plugins";
+    ? 'it ships with Mesos, in libexec/mesos; the standard plugin "portmap" also maps ports'
+    : "the standard plugins are in the Debian package containernetworking-plugins";
 }
 
 function isExecutable(path: string): Promise<boolean> {

@@ -1,4 +1,4 @@
-// What an agent has made for a container's network, one folder for each: on record before it is made.
+// The on-disk record of a container's network, one directory per container. It is written before setup starts.
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../edge/empty-folder.ts";
@@ -8,9 +8,9 @@ import type { JoinedNetwork } from "./types.ts";
 export interface NetworkRecord {
   readonly version: 1;
   readonly attachments: readonly Attachment[];
-  /** Servers that the container asks for names, if they are the agent's or masters; left out if others are. */
+  /** The container's name servers if they are the agent or the masters; absent otherwise. */
   nameServers?: readonly string[];
-  /** Once all is made. */
+  /** Set when setup is complete. */
   joined?: JoinedNetwork;
 }
 
@@ -25,7 +25,7 @@ export async function readRecord(folder: string): Promise<NetworkRecord | null> 
   }
 }
 
-/** Whole or not at all, and durable: addresses are leased on the disk, too. */
+/** Atomic and durable, because IPAM plugins also persist their address leases. */
 export async function writeRecord(folder: string, record: NetworkRecord): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o755 });
   const path = join(folder, FILE);

@@ -1,4 +1,4 @@
-// Networks of containers over a restart of the agent: those of containers that run are as they were, all others go.
+// Recovers container networks after an agent restart: keeps those of running containers and removes the rest.
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Tracer } from "../../kernel/ports.ts";
@@ -7,7 +7,7 @@ import type { Input } from "../effects.ts";
 import type { Networks } from "../ports.ts";
 import type { ContainerRecord } from "../records.ts";
 
-/** The agent knows from now on with which addresses the container runs. */
+/** Records the container's IP addresses. */
 export function networkJoined(core: Core, id: ContainerId, networks: readonly NetworkInfo[]): void {
   const container = core.containers.get(id);
   if (container === undefined) return;
@@ -15,7 +15,7 @@ export function networkJoined(core: Core, id: ContainerId, networks: readonly Ne
   saveContainer(core, container);
 }
 
-/** Of a container that runs: the agent may have died before it had noted the addresses. */
+/** Recovers the addresses of a running container, in case the agent crashed before it checkpointed them. */
 export async function networkFound(
   networks: Networks,
   container: ContainerRecord,
@@ -27,8 +27,8 @@ export async function networkFound(
 }
 
 /**
- * Takes away what belongs to containers that are in no record. Resolves when it is known what that is: to be called before
- * others are launched.
+ * Removes the networks of unknown containers in the background. Resolves once they have been listed; call it before
+ * launching any container.
  */
 export async function leaveForgotten(
   { networks, tracer }: { readonly networks: Networks; readonly tracer: Tracer },

@@ -1,4 +1,5 @@
-// resolv.conf(5) as settings. Like Docker's `--dns`, `--dns-search` and `--dns-option`, each setting replaces only its own lines.
+// Applies DNS settings to a resolv.conf(5). Like Docker's `--dns`, `--dns-search` and `--dns-option`, each setting
+// replaces only its own lines.
 import type { Dns } from "./results.ts";
 
 /** @param base the file that the container would have otherwise; settings that are absent or empty keep its lines */
@@ -6,7 +7,7 @@ export function overrideResolvConf(
   base: string,
   { nameservers = [], domain, search = [], options = [] }: Dns,
 ): string {
-  // The resolver obeys the last of `domain` and `search`, so they are one setting. A search list of "." means none.
+  // The resolver uses the last of `domain` and `search`, so they are one setting. A search list of "." means none.
   const domains = search.filter((name) => name !== ".");
   const replaced = new Set([
     ...(nameservers.length > 0 ? ["nameserver"] : []),
@@ -23,7 +24,7 @@ export function overrideResolvConf(
   return lines.map((line) => `${line}\n`).join("");
 }
 
-/** Collects repeated keywords: of several `search` lines the resolver would read only the last. */
+/** Merges repeated keywords, because the resolver would use only the last `search` line. */
 export function dnsOfLines(lines: readonly string[]): Dns {
   const values = (keyword: string) =>
     lines.map(fieldsOf).flatMap(([first, ...rest]) => (first === keyword ? rest : []));

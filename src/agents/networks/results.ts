@@ -1,4 +1,4 @@
-// What CNI's plugins tell of an interface, in the forms of all versions: its addresses, and where names are looked up.
+// Reads addresses, gateways and DNS settings from a CNI result of any version.
 import type { NetworkInfoIPAddress } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { isObject, type JsonObject } from "./configurations.ts";
@@ -18,7 +18,7 @@ export function gatewaysIn(result: JsonObject = {}): readonly string[] {
   return gateways.filter((gateway) => typeof gateway === "string" && gateway !== "") as readonly string[];
 }
 
-/** Of a resolv.conf. */
+/** The settings of a resolv.conf. */
 export interface Dns {
   readonly nameservers?: readonly string[];
   readonly domain?: string;
@@ -26,13 +26,13 @@ export interface Dns {
   readonly options?: readonly string[];
 }
 
-/** The result's settings; each one that it leaves out comes from `defaults`. */
+/** The result's DNS settings, with missing ones taken from `defaults`. */
 export function dnsIn({ dns }: JsonObject = {}, defaults: Dns | null = null): Dns {
   const given = Object.entries(readDns(dns)).filter(([, value]) => value.length > 0);
   return { ...defaults, ...Object.fromEntries(given) };
 }
 
-/** What is no text in it is left out. */
+/** Ignores values that are not strings. */
 export function readDns(dns: unknown): Dns {
   if (!isObject(dns)) return {};
   const texts = (value: unknown) =>

@@ -1,32 +1,32 @@
-// What a container may ask of the network, and what it gets. Both are kept on disk with it. A container that asks for
-// nothing has the machine's own network.
+// The network that a container requests and the network that it gets. Both are checkpointed with the container. A
+// container without a network spec uses the host network.
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 
-/** A network of its own. */
+/** Requests a separate network namespace. */
 export interface NetworkWishes {
-  /** The container whose network it shares; its own if left out. */
+  /** The container whose namespace is shared. Defaults to the container itself. */
   readonly owner?: ContainerId;
-  /** By its interfaces eth0, eth1 …; with none it has loopback only. */
+  /** One entry per interface (eth0, eth1, …). If empty, the container has only a loopback interface. */
   readonly networks: readonly NetworkWish[];
-  /** Its id if left out. */
+  /** Defaults to the container ID. */
   readonly hostname?: string;
 }
 
 export interface NetworkWish {
   readonly name: string;
-  /** As the framework has it, with the ports to publish: plugins get it, and statuses show it. */
+  /** The framework's NetworkInfo, including port mappings. Passed to plugins and reported in task statuses. */
   readonly info: NetworkInfo;
-  /** By which of Docker's kinds it was asked for; left out if by none. */
+  /** The Docker network mode, if the network was requested through DockerInfo. */
   readonly docker?: "BRIDGE" | "USER";
 }
 
 export interface JoinedNetwork {
-  /** Absolute path that opens the network namespace. */
+  /** Absolute path of the network namespace. */
   readonly namespace: string;
   readonly hostname: string;
-  /** Files of name resolution that it sees instead of its own: absolute paths on the host and in the container. */
+  /** Name resolution files to bind-mount: absolute paths on the host and in the container. */
   readonly files: readonly { readonly source: string; readonly target: string }[];
-  /** With the addresses that it got, in the order of its interfaces. */
+  /** With the assigned addresses, in interface order. */
   readonly networks: readonly NetworkInfo[];
 }

@@ -1,4 +1,4 @@
-// From ContainerInfo, in either of Mesos' forms, to the network that a container is to have.
+// Converts a ContainerInfo of type MESOS or DOCKER to a network spec.
 import type {
   ContainerInfo,
   ContainerInfoDockerInfo,
@@ -8,20 +8,20 @@ import type {
 } from "../../contract/types.ts";
 import type { NetworkWish, NetworkWishes } from "./types.ts";
 
-/** Names that stand for no network of the operator's. */
+/** Reserved names that do not refer to a configured CNI network. */
 export const HOST = "host";
 export const NONE = "none";
-/** The agent's own one, unless the operator has one of that name. */
+/** The default bridge, unless a CNI network of this name is configured. */
 export const BRIDGE = "bridge";
 
 export interface NetworkAsked {
-  /** Left out for the host's. */
+  /** Absent for the host network. */
   readonly network?: NetworkWishes;
-  /** What cannot be done, in words that follow "does not support: ". */
+  /** Unsupported features, phrased to follow "does not support: ". */
   readonly faults: readonly string[];
 }
 
-/** @param resources of the task, and of its executor; null if it is known that they hold the ports */
+/** @param resources of the task and its executor; null to skip the check that they include the host ports */
 export function networkAsked(
   container: ContainerInfo | undefined,
   resources: readonly Resource[] | null,
@@ -36,12 +36,12 @@ export function networkAsked(
 }
 
 interface Reading {
-  /** Null for the host's. */
+  /** Null for the host network. */
   readonly networks: readonly NetworkWish[] | null;
   readonly faults: readonly string[];
 }
 
-/** An entry without a name is the host's network, which counts only if there is no other. */
+/** An entry without a name means the host network, which is used only if there is no other entry. */
 function mesosNetworks({ network_infos = [] }: ContainerInfo): Reading {
   const named = network_infos.filter(({ name = "" }) => name !== "" && name !== HOST);
   const networks = named.filter(({ name }) => name !== NONE).map((info) => ({ name: info.name ?? "", info }));
@@ -50,15 +50,17 @@ function mesosNetworks({ network_infos = [] }: ContainerInfo): Reading {
   const onHost = network_infos.some((info) => !named.includes(info) && hasPorts(info));
   const faults = [
     ...(twice === undefined ? [] : [`joining the network "${twice}" twice`]),
-    ...(networks.length > 0 && names.length < named.length ? ['the network "none" beside others'] : []),
+    ...(networks.length > 0 && names.length < named.length
+      ? ['the network "none" together with other networks']
+      : []),
     ...(onHost || named.some((info) => info.name === NONE && hasPorts(info)) ? [NO_PORTS] : []),
   ];
   return { networks: named.length === 0 ? null : networks, faults };
 }
 
-const NO_PORTS = "port mappings without a bridge or a network with a name";
+const NO_PORTS = "port mappings without a bridge or named network";
 
-/** As Mesos turns it into words for docker: one network, and host ports out of the task's resources. */
+/** Follows Mesos' Docker containerizer: a single network, and host ports must be in the task's resources. */
 function dockerNetworks(container: ContainerInfo, resources: readonly Resource[] | null): Reading {
   const { docker, network_infos: [given] = [] } = container;
   const name = dockerName(docker, given);
@@ -90,7 +92,7 @@ function dockerName(
   return given?.name === undefined || given.name === "" ? null : given.name;
 }
 
-/** Of DockerInfo.parameters. */
+/** Whether a key in DockerInfo.parameters selects the network. */
 export function isNetworkParameter(key: string): boolean {
   return key.trim() === "net" || key.trim() === "network";
 }
@@ -120,7 +122,7 @@ function portFaults({ info }: NetworkWish): readonly string[] {
 
 const PROTOCOLS: ReadonlySet<string> = new Set(["tcp", "udp", "sctp"]);
 
-/** Marathon writes `udp,tcp` for both. */
+/** Marathon uses `udp,tcp` for both protocols. */
 export function protocolsOf({ protocol = "" }: NetworkInfoPortMapping): readonly string[] {
   const words = protocol
     .toLowerCase()

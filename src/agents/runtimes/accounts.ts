@@ -1,20 +1,20 @@
-// Users and groups out of the text of passwd(5) and group(5) files: the host's for the process runtime, the image's
-// for containerd. Directory services (LDAP, sssd) are not asked.
+// Looks up users and groups in the contents of passwd(5) and group(5): the host's files for the process runtime, the
+// image's for containerd. Directory services (LDAP, sssd) are not queried.
 import { userInfo } from "node:os";
 
 export interface Account {
   readonly uid: number;
   readonly gid: number;
-  /** Supplementary groups as login would set them, the primary group included; ascending. */
+  /** Supplementary groups as login would set them, including the primary group, in ascending order. */
   readonly groups: readonly number[];
 }
 
-/** Largest user and group id; the one above it means "unchanged" to the kernel. */
+/** The largest valid UID or GID. The kernel treats the next value as "unchanged". */
 const MAX_ID = 0xffff_fffe;
 
 /**
- * Resolves `name`, `uid`, `name:group` or `uid:gid` (the form of an image's `User`). A number needs no entry in passwd;
- * it then has group 0 unless one is given. Undefined if a name is unknown.
+ * Resolves `name`, `uid`, `name:group` or `uid:gid` (the format of an image's `User`). A numeric UID needs no passwd
+ * entry; its group then defaults to 0. Returns undefined for an unknown name.
  */
 export function findAccount(user: string, passwd: string, group: string): Account | undefined {
   const [who = "", whichGroup] = user.split(":", 2);
@@ -29,7 +29,7 @@ export function findAccount(user: string, passwd: string, group: string): Accoun
   return { uid: base.uid, gid: base.gid, groups };
 }
 
-/** Of this process' user; undefined for one without a name. */
+/** The name of the current user; undefined if the user has no passwd entry. */
 export function ownName(): string | undefined {
   try {
     return userInfo().username;

@@ -1,5 +1,5 @@
-// One runtime out of two, for agents with containerd: tasks that name an image run in containerd, those that name none
-// run as plain processes, as Mesos' own containerizer does it. Each container is found again in the one that has it.
+// A composite runtime for agents with containerd. Tasks with an image run in containerd and the others run as plain
+// processes, as in the Mesos containerizer.
 import type { ContainerId } from "../../kernel/ids.ts";
 import {
   type Aside,
@@ -14,11 +14,14 @@ import {
 import { resizeContainer } from "./resize.ts";
 import { containerStatistics } from "./statistics.ts";
 
-/** @param images for specs with an image @param plain for the others; the result goes by the name of `images` */
+/**
+ * @param images runs specs with an image, and gives the composite its name
+ * @param plain runs all other specs
+ */
 export function runtimeByImage(images: Runtime, plain: Runtime): Runtime {
   const both = [images, plain] as const;
   const of = (spec: ContainerSpec) => (spec.image === undefined ? plain : images);
-  /** Of containers that were launched or found since the start. Others may be in either. */
+  /** The runtime of each container launched or recovered since startup. Other containers may be in either runtime. */
   const known = new Map<ContainerId, Runtime>();
   const whoHas = (id: ContainerId) => {
     const found = known.get(id);
@@ -71,7 +74,7 @@ async function attach(runtime: Runtime, spec: ContainerSpec, volumes: readonly V
   await runtime.attach(spec, volumes);
 }
 
-/** To the runtime that does not have it, a container is elsewhere. */
+/** A runtime reports "elsewhere" for a container that belongs to the other runtime. */
 async function look(both: readonly Runtime[], id: ContainerId, pid: number): Promise<ContainerSight> {
   const sights = new Set<ContainerSight>();
   for (const runtime of both) {
@@ -82,7 +85,7 @@ async function look(both: readonly Runtime[], id: ContainerId, pid: number): Pro
   return sights.has("ended") ? "ended" : "elsewhere";
 }
 
-/** Signal and remove do nothing in the runtime that does not have the container. */
+/** `signal` and `remove` are no-ops in the runtime that does not have the container. */
 async function onAll(runtimes: readonly Runtime[], act: (runtime: Runtime) => Promise<void>): Promise<void> {
   await Promise.all(runtimes.map(act));
 }

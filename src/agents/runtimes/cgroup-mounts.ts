@@ -1,20 +1,20 @@
-// Where the kernel's cgroup controllers are mounted. A machine has them in version 1 (a tree per controller), version 2
-// (one tree), or some in each; every controller is looked up for itself.
+// Finds the mount points of the cgroup controllers. A host may use cgroup v1 (one hierarchy per controller), v2 (the
+// unified hierarchy) or both, so each controller is looked up separately.
 
 export type Controller = "cpu" | "memory" | "pids";
 export const CONTROLLERS: readonly Controller[] = ["cpu", "memory", "pids"];
 
 export interface Hierarchy {
   readonly version: 1 | 2;
-  /** Where its root is mounted. */
+  /** The mount point. */
   readonly mount: string;
   readonly controllers: readonly Controller[];
 }
 
 /**
- * The hierarchies that hold our controllers.
- * @param mountinfo text of /proc/self/mountinfo
- * @param unifiedControllers text of cgroup.controllers at a version 2 mount
+ * Returns the hierarchies that have the cpu, memory or pids controller.
+ * @param mountinfo contents of /proc/self/mountinfo
+ * @param unifiedControllers returns the contents of cgroup.controllers for a v2 mount
  */
 export function findHierarchies(
   mountinfo: string,
@@ -37,9 +37,9 @@ export interface CgroupMount {
   readonly options: readonly string[];
 }
 
-/** All cgroup mounts, out of the lines of proc_pid_mountinfo(5): `… root path options … - type source superoptions`. */
+/** Parses the cgroup mounts in proc_pid_mountinfo(5) format: `… root path options … - type source superoptions`. */
 export function parseCgroupMounts(mountinfo: string): CgroupMount[] {
-  // Each container has a long line of its own.
+  // Filter before splitting, because every container adds a long line.
   const lines = mountinfo.split("\n").filter((line) => line.includes(" - cgroup"));
   return lines.flatMap((line) => {
     const [left = "", right = ""] = line.split(" - ", 2);

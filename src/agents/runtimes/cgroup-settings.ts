@@ -1,4 +1,4 @@
-// What to write into a cgroup's files for a container's limits, for both versions of the interface.
+// Converts container limits to cgroup interface files and values, for cgroup v1 and v2.
 import type { ContainerLimits } from "../runtime.ts";
 import type { Hierarchy } from "./cgroup-mounts.ts";
 import {
@@ -12,27 +12,33 @@ import {
 export interface Setting {
   readonly file: string;
   readonly value: string;
-  /** Kernels built or booted without it lack the file; the limit then holds for memory without swap. */
+  /** Some kernels lack the file, for example without swap accounting. The memory limit then excludes swap. */
   readonly optional: boolean;
 }
 
-/** CPU shares of version 1: 1024 per CPU. @param cpuMillis thousandths of a CPU, above 0 */
+/**
+ * cgroup v1 CPU shares: 1024 per CPU.
+ * @param cpuMillis millicores, above 0
+ */
 export function cpuShares(cpuMillis: number): number {
   const shares = Math.floor((cpuMillis * 1024) / 1000);
   return Math.min(MAX_CPU_SHARES, Math.max(MIN_CPU_SHARES, shares));
 }
 
-/** Microseconds of CPU time per period of CFS_PERIOD_US. @param cpuMillis thousandths of a CPU, above 0 */
+/**
+ * Microseconds of CPU time per CFS_PERIOD_US.
+ * @param cpuMillis millicores, above 0
+ */
 export function cpuQuotaUs(cpuMillis: number): number {
   return Math.max(MIN_CFS_QUOTA_US, Math.floor((cpuMillis * CFS_PERIOD_US) / 1000));
 }
 
-/** Weight of version 2 (1 to 10000) for shares of version 1 (2 to 262144): the linear map that runc uses too. */
+/** Converts v1 shares (2 to 262144) to a v2 weight (1 to 10000) with the same linear mapping as runc. */
 export function cpuWeight(shares: number): number {
   return 1 + Math.floor(((shares - MIN_CPU_SHARES) * 9_999) / (MAX_CPU_SHARES - MIN_CPU_SHARES));
 }
 
-/** The files to write for the limits, in order, for the controllers that the hierarchy has. */
+/** The settings for the hierarchy's controllers, in write order. */
 export function settingsFor(hierarchy: Hierarchy, limits: ContainerLimits): readonly Setting[] {
   const cpu = hierarchy.controllers.includes("cpu") ? cpuSettings(hierarchy.version, limits) : [];
   const memory = hierarchy.controllers.includes("memory") ? memorySettings(hierarchy.version, limits) : [];
@@ -42,7 +48,7 @@ export function settingsFor(hierarchy: Hierarchy, limits: ContainerLimits): read
   return [...cpu, ...memory, ...processes];
 }
 
-/** The same for a cgroup that has had other limits, so that what is no limit any more is lifted. */
+/** Like `settingsFor`, but for an existing cgroup: also resets limits that no longer apply. */
 export function changesFor({ version, controllers }: Hierarchy, limits: ContainerLimits): readonly Setting[] {
   const { cpuHard, memoryBytes, softMemoryBytes = 0 } = limits;
   const first = version === 1;

@@ -1,5 +1,5 @@
-// Cgroups on disk: creating them with limits, finding and ending what runs in them, counting out-of-memory kills,
-// removing them. Paths handed around are the absolute folders, one per hierarchy.
+// Creates and removes cgroups, lists their processes and counts OOM kills. Cgroups are passed as absolute directory
+// paths, one per hierarchy.
 import {
   existsSync,
   mkdirSync,
@@ -17,7 +17,7 @@ import { type Setting, settingsFor } from "./cgroup-settings.ts";
 
 const LINKS_OF_EMPTY_FOLDER = 2;
 
-/** The hierarchies of this machine that hold a controller we use; empty where there are no cgroups. */
+/** The host's hierarchies that have a supported controller; empty without cgroups. */
 export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
   const mountinfo = readText("/proc/self/mountinfo");
   const unified = new Map<string, string>();
@@ -28,7 +28,7 @@ export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
 }
 
 /**
- * Creates the folder above containers' cgroups in a hierarchy. Rejects where that is not permitted.
+ * Creates the parent of the containers' cgroups in a hierarchy. Rejects if permission is denied.
  * @param parent relative path, such as `tepui/1f00`
  */
 export async function prepareParent(hierarchy: Hierarchy, parent: string): Promise<void> {
@@ -41,7 +41,7 @@ export async function prepareParent(hierarchy: Hierarchy, parent: string): Promi
   if (hierarchy.version === 2) await delegate(folder, hierarchy);
 }
 
-/** Version 2 gives a child only the controllers that its parent hands down. */
+/** In cgroup v2, a child gets only the controllers enabled in its parent's cgroup.subtree_control. */
 async function delegate(folder: string, hierarchy: Hierarchy): Promise<void> {
   const enabled = readText(join(folder, "cgroup.subtree_control")).trim().split(" ");
   const missing = hierarchy.controllers.filter((name) => !enabled.includes(name));
@@ -49,12 +49,12 @@ async function delegate(folder: string, hierarchy: Hierarchy): Promise<void> {
   await writeFile(join(folder, "cgroup.subtree_control"), missing.map((name) => `+${name}`).join(" "));
 }
 
-/** Where the cgroups of that path are, one per hierarchy. */
+/** The cgroup's directory in each hierarchy. */
 export function cgroupFolders(hierarchies: readonly Hierarchy[], path: string): readonly string[] {
   return hierarchies.map((hierarchy) => join(hierarchy.mount, path));
 }
 
-/** Creates a cgroup with limits in each hierarchy. What a failure leaves is the caller's to remove. */
+/** Creates a cgroup with limits in each hierarchy. The caller must clean up after a failure. */
 export async function createCgroups(
   hierarchies: readonly Hierarchy[],
   path: string,
@@ -68,7 +68,7 @@ async function createCgroup(hierarchy: Hierarchy, folder: string, limits: Contai
   await writeSettings(folder, settingsFor(hierarchy, limits));
 }
 
-/** Of a new cgroup, where nothing makes the kernel wait: see readText. */
+/** Writes synchronously, since writes to a new cgroup do not block. See `readText`. */
 export async function writeSettings(folder: string, settings: readonly Setting[]): Promise<void> {
   for (const { file, value, optional } of settings) {
     try {
@@ -79,7 +79,7 @@ export async function writeSettings(folder: string, settings: readonly Setting[]
   }
 }
 
-/** Ids of the processes in the cgroups and the cgroups below them; those that this process cannot see have 0 there. */
+/** PIDs in the cgroups and their descendants. Skips processes outside this PID namespace, which are listed as 0. */
 export async function cgroupMembers(folders: readonly string[]): Promise<readonly number[]> {
   const members = new Set<number>();
   for (const folder of folders) {
@@ -91,12 +91,12 @@ export async function cgroupMembers(folders: readonly string[]): Promise<readonl
   return [...members];
 }
 
-/** How many processes the kernel has killed in them for want of memory; 0 where it does not tell. */
+/** The number of OOM kills in the cgroups; 0 if the kernel does not report it. */
 export async function outOfMemoryKills(folders: readonly string[]): Promise<number> {
   let kills = 0;
   for (const folder of folders) {
     for (const file of ["memory.events", "memory.oom_control"].map((name) => join(folder, name))) {
-      // To ask first is cheaper than an error, and most cgroups have neither.
+      // Most cgroups have neither file, and an existence check is cheaper than an exception.
       const match = existsSync(file) ? /^oom_kill (\d+)$/m.exec(readText(file)) : null;
       kills += match === null ? 0 : Number(match[1]);
     }
@@ -104,7 +104,10 @@ export async function outOfMemoryKills(folders: readonly string[]): Promise<numb
   return kills;
 }
 
-/** Removes those in which nothing runs. @returns the others, which may hold processes, or cgroups below them */
+/**
+ * Removes the empty cgroups.
+ * @returns the rest, which may have processes or child cgroups
+ */
 export function removeIdleCgroups(folders: readonly string[]): readonly string[] {
   return folders.filter((folder) => {
     try {
@@ -116,7 +119,7 @@ export function removeIdleCgroups(folders: readonly string[]): readonly string[]
   });
 }
 
-/** Removes the cgroups and those below them; no error if they are gone. Rejects with EBUSY while a process is in one. */
+/** Removes the cgroups and their descendants. Idempotent. Rejects with EBUSY if one still has a process. */
 export async function removeCgroups(folders: readonly string[]): Promise<void> {
   for (const folder of folders) {
     for (const path of withChildren(folder).reverse()) await removeFolder(path);
@@ -131,7 +134,7 @@ async function removeFolder(path: string): Promise<void> {
   }
 }
 
-/** The folder and every one below it, parents first. */
+/** The directory and all its descendants, parents first. */
 function withChildren(folder: string): string[] {
   const entries = foldersIn(folder).map((name) => join(folder, name));
   return [folder, ...entries.flatMap(withChildren)];
@@ -139,7 +142,8 @@ function withChildren(folder: string): string[] {
 
 function foldersIn(folder: string): readonly string[] {
   try {
-    // Two links and one for each folder in it: spares a list of dozens of files. Some file systems do not count.
+    // The link count is 2 plus the number of subdirectories, which avoids listing dozens of files. Some file systems do
+    // not track it.
     if (statSync(folder).nlink === LINKS_OF_EMPTY_FOLDER) return [];
     const entries = readdirSync(folder, { withFileTypes: true });
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
@@ -148,7 +152,10 @@ function foldersIn(folder: string): readonly string[] {
   }
 }
 
-/** Removes the folder above containers' cgroups where it is empty; runc makes it in hierarchies that we do not use, too. */
+/**
+ * Removes the containers' parent cgroup if it is empty. Checks every hierarchy, because runc also creates it in unused
+ * ones.
+ */
 export async function removeEmptyParents(parent: string): Promise<void> {
   for (const mount of parseCgroupMounts(readText("/proc/self/mountinfo"))) {
     const folder = join(mount.path, parent);
@@ -157,7 +164,7 @@ export async function removeEmptyParents(parent: string): Promise<void> {
   }
 }
 
-/** The kernel has it at hand: to read it aside, as a disk is read, would cost twenty times as much. */
+/** Synchronous: these files are in kernel memory, and an asynchronous read costs 20 times as much. */
 function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");

@@ -1,14 +1,14 @@
-// What no runtime can run is refused before anything is started.
+// Validates a container spec before launch, independently of the runtime.
 import { type ContainerSpec, RuntimeFailure } from "../runtime.ts";
 import { MAX_ARGUMENT_BYTES, MAX_COMMAND_BYTES } from "./limits.ts";
 
 const CONTAINER_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,75}$/;
 
-/** Throws a RuntimeFailure that names what is wrong. */
+/** @throws RuntimeFailure if the spec is invalid */
 export function checkSpec(spec: ContainerSpec): void {
   const fault = CONTAINER_ID.test(spec.id)
     ? (faultOfSandbox(spec) ?? faultOfCommand(spec) ?? faultOfGpus(spec))
-    : `"${spec.id}" cannot be the name of a container`;
+    : `"${spec.id}" is not a valid container ID`;
   if (fault !== null) throw new RuntimeFailure("launch-failed", fault);
 }
 
@@ -21,21 +21,21 @@ export function checkGpus(spec: ContainerSpec): void {
   if (fault !== null) throw new RuntimeFailure("launch-failed", fault);
 }
 
-/** The cluster gives no more than the agent says it has. */
+/** The master allocates no more GPUs than the agent advertises, so a shortage means that the agent is misconfigured. */
 function faultOfGpus({ gpus = { wished: 0, devices: [] } }: ContainerSpec): string | null {
   const { wished, devices } = gpus;
   if (devices.length >= wished) return null;
-  return `of ${wished} GPUs only ${devices.length} are free: see --resources and --cdi-spec-dirs of this agent`;
+  return `${wished} GPUs were requested but only ${devices.length} are free: check --resources and --cdi-spec-dirs of this agent`;
 }
 
-/** What Linux cannot start a program with, whoever asks for it; null if it can. */
+/** Returns the reason why Linux could not execute the command, or null if it is valid. */
 export function faultOfCommand({ argv, imageCommand, environment }: ContainerSpec): string | null {
   if (imageCommand === undefined && (argv[0] ?? "") === "") return "the command is empty";
   const variables = Object.entries(environment);
   const bad = variables.find(([name]) => name === "" || name.includes("="));
-  if (bad !== undefined) return `"${bad[0]}" cannot be the name of an environment variable`;
+  if (bad !== undefined) return `"${bad[0]}" is not a valid environment variable name`;
   const words = [...argv, ...variables.map(([name, value]) => `${name}=${value}`)];
-  if (words.some((word) => word.includes("\0"))) return "the command or its environment holds a NUL byte";
+  if (words.some((word) => word.includes("\0"))) return "the command or its environment contains a NUL byte";
   const bytes = words.map((word) => Buffer.byteLength(word));
   const longest = bytes.reduce((most, each) => Math.max(most, each), 0);
   if (longest > MAX_ARGUMENT_BYTES) {

@@ -1,5 +1,5 @@
-// Streams of containers, by their ids. A short command has ended before anybody could ask for what it wrote, so they are kept a
-// little longer than the container.
+// Holds containers' streams by ID and retains them briefly after removal, because a short command can exit before a
+// client attaches.
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { ContainerStreams } from "../runtime.ts";
@@ -21,7 +21,7 @@ export class KeptStreams {
     return this.#streams.get(id);
   }
 
-  /** Its container is gone. */
+  /** Call when the container is removed. */
   release(id: ContainerId): void {
     if (this.#streams.has(id)) this.#clock.after(STREAMS_KEPT_MS, () => this.#streams.delete(id));
   }

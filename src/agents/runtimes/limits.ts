@@ -1,27 +1,27 @@
-// Every bound of the runtimes in one place: sizes, times and retries, each with its unit in its name.
+// Sizes, timeouts and retry limits of the runtimes. Units are in the names.
 
-/** Longest command line plus environment of one task; Linux itself refuses more than a quarter of the stack limit. */
+/** Maximum size of a task's arguments plus environment. Linux allows a quarter of the stack limit. */
 export const MAX_COMMAND_BYTES = 1_500_000;
 /**
- * Longest argument and longest environment variable with its name: Linux' MAX_ARG_STRLEN without the final zero. A
- * shell's command may be longer. Bytes.
+ * Maximum size of one argument or `NAME=value` pair: Linux's MAX_ARG_STRLEN without the terminating NUL. A shell
+ * command may be longer.
  */
 export const MAX_ARGUMENT_BYTES = 131_071;
 /** Larger account files (passwd, group) are not read. */
 export const MAX_ACCOUNT_FILE_BYTES = 4 * 1024 * 1024;
-/** How long a shim may take from being spawned to starting its command. */
+/** Timeout from spawning a shim until it starts its command. */
 export const SHIM_START_TIMEOUT_MS = 30_000;
-/** How long recovery waits for a shim that an agent spawned as its last act. */
+/** How long recovery waits for a shim that the agent spawned just before it crashed. */
 export const SHIM_RECOVERY_GRACE_MS = 2_000;
-/** How often it is asked whether an adopted process is still there, beside the file-system notifications. */
+/** Poll interval for recovered processes, in addition to file system notifications. */
 export const ADOPTED_POLL_MS = 1_000;
-/** So often only the process id of an adopted task's shim is asked for before the task is looked at as a whole. */
+/** Number of cheap checks of a recovered shim's PID between two full inspections of its task. */
 export const SHIM_CHECKS_PER_LOOK = 60;
-/** Pause between two looks at something that is about to happen (a cgroup emptying, a shim ending). */
+/** Poll interval for imminent events, such as a cgroup becoming empty or a shim exiting. */
 export const SETTLE_POLL_MS = 10;
-/** Looks before giving up on it. */
+/** Maximum number of such polls. */
 export const SETTLE_ROUNDS = 300;
-/** Commands that one shell begins in containers before another one takes its place. */
+/** A helper shell is replaced after starting this many commands. */
 export const COMMANDS_PER_SHELL = 1_000;
 /** CFS quota period, microseconds; the kernel's default. */
 export const CFS_PERIOD_US = 100_000;
@@ -31,83 +31,80 @@ export const MIN_CFS_QUOTA_US = 1_000;
 export const MIN_CPU_SHARES = 2;
 /** Largest number of CPU shares that the kernel accepts. */
 export const MAX_CPU_SHARES = 262_144;
-/** Output of containers is read and written in pieces of so many bytes. */
+/** Block size for copying container output. */
 export const OUTPUT_BLOCK_BYTES = 65_536;
-/** So long output is read away before a disk that took no more of it is tried again. Seconds. */
+/** After a failed write, output is discarded for this long before the write is retried. */
 export const OUTPUT_RETRY_S = 1;
-/**
- * Processes and threads of one container that says nothing of them: more than large services have, and less than a machine can
- * bear.
- */
+/** Default limit on a container's processes and threads: enough for large services, but too few to exhaust the host. */
 export const CONTAINER_PIDS_MAX = 8_192;
-/** How long a connection to containerd may take. */
+/** Timeout for connecting to containerd. */
 export const CONNECT_TIMEOUT_MS = 5_000;
-/** How long a call of containerd may take; unpacking a layer has its own limit. */
+/** Timeout for containerd calls, except for unpacking a layer. */
 export const CALL_TIMEOUT_MS = 60_000;
-/** How long applying one layer may take. */
+/** Timeout for unpacking one layer. */
 export const APPLY_TIMEOUT_MS = 600_000;
-/** Largest message to and from containerd, which itself sends up to 16 MiB. */
+/** Maximum gRPC message size. Matches containerd's own limit. */
 export const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
-/** First and longest pause before connecting again. */
+/** Initial and maximum reconnect backoff. */
 export const RECONNECT_FIRST_MS = 200;
 export const RECONNECT_MAX_MS = 2_000;
-/** How often the tasks are listed in case an exit event was missed. */
+/** Maximum interval for listing tasks to detect missed exit events. */
 export const RECONCILE_MS_MAX = 15_000;
 /**
- * The first comparison after the event stream was opened: containerd does not say when it begins to count. The pause doubles
- * each time.
+ * Delay of the first reconciliation after subscribing, since containerd does not confirm when a subscription takes
+ * effect. The interval doubles each time.
  */
 export const RECONCILE_FIRST_MS = 500;
 /**
- * When containerd has not answered for so long, the shims of containers whose first process is gone are asked for its exit
- * code, as often as this.
+ * While containerd is unresponsive, the delay and interval for polling the shims of containers whose init process has
+ * exited.
  */
 export const SHIMS_ASKED_MS = 200;
-/** How long a shim may take to answer. */
+/** Timeout for a request to a shim. */
 export const SHIM_ANSWER_MS_MAX = 5_000;
-/** Longest answer of a shim. */
+/** Maximum size of a shim's response. */
 export const SHIM_ANSWER_BYTES_MAX = 4 * 1024 * 1024;
-/** One write of a blob into the content store. */
+/** Chunk size for writes to the content store. */
 export const BLOB_CHUNK_BYTES = 1024 * 1024;
-/** Largest manifest, index or image configuration that is read. */
+/** Maximum size of a manifest, index or image config. */
 export const MAX_IMAGE_DOCUMENT_BYTES = 4 * 1024 * 1024;
-/** Deepest nesting of image indexes. */
+/** Maximum nesting depth of image indexes. */
 export const MAX_INDEX_DEPTH = 4;
-/** Most layers of an image (overlayfs itself mounts no more than 500). */
+/** Maximum number of layers in an image. This is also the limit of overlayfs. */
 export const MAX_LAYERS = 500;
-/** Most files in an image archive. */
+/** Maximum number of files in an image archive. */
 export const MAX_ARCHIVE_ENTRIES = 10_000;
-/** Age at which containerd drops the lease of an import that was cut short. */
+/** containerd expires the lease of an interrupted import after this time. */
 export const IMPORT_LEASE_MS = 3_600_000;
-/** The same of a pull from a registry. */
+/** containerd expires the lease of an interrupted pull after this time. */
 export const PULL_LEASE_MS = 24 * 3_600_000;
-/** Images that an agent pulls at one time. */
+/** Maximum number of concurrent pulls per agent. */
 export const PULLS_AT_ONCE_MAX = 16;
-/** Layers of one image that are downloaded at one time. */
+/** Maximum number of concurrent layer downloads per image. */
 export const LAYERS_AT_ONCE_MAX = 3;
-/** A registry that sends nothing for so long is asked again. */
+/** Idle timeout after which a registry request is retried. */
 export const REGISTRY_STALL_MS = 30_000;
-/** Attempts at a document of an image, and at each BLOB_CHUNK_BYTES of a layer. */
+/** Maximum attempts per image document, and per BLOB_CHUNK_BYTES of a layer. */
 export const REGISTRY_ATTEMPTS_MAX = 5;
-/** First pause between two of them; it doubles each time. */
+/** Initial retry backoff. It doubles with each attempt. */
 export const REGISTRY_RETRY_MS_MIN = 250;
-/** Most redirects that one question to a registry follows. */
+/** Maximum number of redirects per registry request. */
 export const REGISTRY_REDIRECTS_MAX = 5;
-/** Longest token, and longest refusal that is read. Bytes. */
+/** Maximum size of a token response or an error body. */
 export const REGISTRY_TEXT_BYTES_MAX = 256 * 1024;
-/** How long a program that keeps credentials may take to give them. */
+/** Timeout for a credential helper. */
 export const CREDENTIAL_HELPER_MS = 30_000;
-/** Longest wait for a containerd of our own to come up. */
+/** Startup timeout of a private containerd. */
 export const DAEMON_START_TIMEOUT_MS = 20_000;
-/** Longest wait for it to go down before it is killed. */
+/** Shutdown timeout of a private containerd, after which it is killed. */
 export const DAEMON_STOP_TIMEOUT_MS = 10_000;
-/** Pause between two looks at such a daemon. */
+/** Poll interval for its startup and shutdown. */
 export const DAEMON_POLL_MS = 50;
 
-/** How long the end of a container waits for what its terminal has shown last. Milliseconds. */
+/** How long an exit report waits for the terminal's output to be flushed. */
 export const TERMINAL_SHOWN_MS_MAX = 2_000;
-/** How long the streams of a container that has ended can still be asked for. Milliseconds. */
+/** How long the streams of a removed container remain available. */
 export const STREAMS_KEPT_MS = 10_000;
 
-/** An image that was asked for so lately is not pruned: a container of it may be on its way. Milliseconds. */
+/** An image used within this period is not pruned, because a container may be about to be created from it. */
 export const IMAGE_IN_USE_MS = 60_000;

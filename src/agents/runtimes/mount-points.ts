@@ -1,11 +1,11 @@
-// Which paths of this machine are mount points, as the kernel lists them.
+// Lists the host's mount points from /proc/self/mountinfo.
 import { readFile } from "node:fs/promises";
 
 export async function isMountPoint(path: string): Promise<boolean> {
   return mountPoints(await readFile("/proc/self/mountinfo", "utf8")).has(path);
 }
 
-/** Fifth field of each line; blanks and the like are octal there. */
+/** The mount point is the fifth field, with whitespace escaped in octal. */
 export function mountPoints(mountinfo: string): ReadonlySet<string> {
   const fields = mountinfo.split("\n").map((line) => line.split(" ")[4] ?? "");
   return new Set(

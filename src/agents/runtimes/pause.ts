@@ -1,4 +1,4 @@
-// Waiting by the clock that was handed in.
+// Sleeps using the injected clock.
 import type { Clock } from "../../kernel/ports.ts";
 
 export function pause(clock: Clock, milliseconds: number): Promise<void> {

@@ -1,4 +1,4 @@
-// Named pipes between a container and the agent.
+// Named pipes (FIFOs) between a container and the agent.
 import { execFile } from "node:child_process";
 import { constants, openSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
@@ -12,11 +12,14 @@ const run = promisify(execFile);
 export interface NamedPipes {
   readonly stdin: string;
   readonly stdout: string;
-  /** Empty with a terminal, which has one output. */
+  /** Empty with a terminal, which has a single output stream. */
   readonly stderr: string;
 }
 
-/** Node makes no pipes that have a name; mkfifo(1) is in the package coreutils. @param folder made if it is not there */
+/**
+ * Uses mkfifo(1) from coreutils, because Node cannot create FIFOs.
+ * @param dir created if missing
+ */
 export async function makePipes(folder: string, hasTerminal: boolean): Promise<NamedPipes> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const names = hasTerminal ? ["stdin", "stdout"] : ["stdin", "stdout", "stderr"];
@@ -26,7 +29,7 @@ export async function makePipes(folder: string, hasTerminal: boolean): Promise<N
   return { stdin, stdout, stderr };
 }
 
-/** In a folder that is made if it is not there. */
+/** Creates the parent directory if it is missing. */
 export async function makePipe(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   await run("mkfifo", ["-m", "600", path]);
@@ -36,13 +39,13 @@ export async function removePipes(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-/** It ends when the last writer has gone; before the first one comes it waits. */
+/** The stream waits for the first writer and ends when the last writer closes the pipe. */
 export function readPipe(path: string): Readable {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   return new Socket({ fd, readable: true, writable: false });
 }
 
-/** Opened for both ways, which needs no reader to be there yet. */
+/** Opens with O_RDWR, which succeeds even without a reader. */
 export function writePipe(path: string): Writable {
   const fd = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   return new Socket({ fd, readable: false, writable: true });

@@ -1,5 +1,5 @@
-// The cgroups of pods: no process is in them, but those of the pod's containers lie below, whichever runtime has these. So they
-// are bounded together.
+// Pod cgroups. A pod's cgroup has no processes of its own. It is the parent of its containers' cgroups in either
+// runtime, and enforces their combined limits.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../kernel/ids.ts";
@@ -8,12 +8,12 @@ import { type Hierarchy, parseCgroupMounts } from "./cgroup-mounts.ts";
 import { type Setting, settingsFor } from "./cgroup-settings.ts";
 import { prepareParent, writeSettings } from "./cgroups.ts";
 
-/** Path below the cgroup roots. */
+/** Relative to the hierarchy root. */
 export function podCgroup(pod: ContainerId): string {
   return `tepui/${pod}`;
 }
 
-/** Where it may be: runc makes folders also in hierarchies that we do not use. */
+/** The pod's directory in every hierarchy, because runc also creates it in unused ones. */
 export async function podFolders(pod: ContainerId): Promise<readonly string[]> {
   const mounts = parseCgroupMounts(await readFile("/proc/self/mountinfo", "latin1"));
   return mounts.map(({ path }) => join(path, podCgroup(pod)));
@@ -31,7 +31,7 @@ export async function createPodCgroup(
   }
 }
 
-/** What one of its containers takes too much is that one's end, not that of all. */
+/** Excludes memory.oom.group, so that an OOM kill in one container does not kill the whole pod. */
 export function isOfPods({ file }: Setting): boolean {
   return file !== "memory.oom.group";
 }

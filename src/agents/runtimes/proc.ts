@@ -1,32 +1,35 @@
-// What /proc says about a process. A process id alone is no identity: ids are used again, so a process is known by its
-// id together with its start time, within one boot of the machine.
+// Reads process information from /proc. PIDs are reused, so a process is identified by its PID and start time, within
+// one boot.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 
-/** Between two looks at all processes of the machine: a thousand tasks that end together need some, not one each. */
+/** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const TABLE_REST_MS = 100;
-/** So many times as long as the look before it took is at least the rest after it. */
+/** The interval is also at least this multiple of the previous scan's duration. */
 const TABLE_REST_FACTOR = 2;
-/** Read in one turn of the event loop: some milliseconds. */
+/** Processes read per event-loop tick, which takes a few milliseconds. */
 const STATS_AT_ONCE = 200;
 
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Clock ticks since boot at which it started: field 22 of proc_pid_stat(5). */
+  /** Start time in clock ticks since boot: field 22 of proc_pid_stat(5). */
   readonly startTicks: string;
 }
 
 export interface ProcessStat extends ProcessIdentity {
-  /** One letter; `Z` and `X` are processes that have ended. */
+  /** One letter. `Z` (zombie) and `X` (dead) mean that the process has exited. */
   readonly state: string;
-  /** Process id. */
+  /** The parent's PID. */
   readonly parent: number;
   readonly processGroup: number;
   readonly session: number;
 }
 
-/** Reads a line of /proc/<pid>/stat; undefined if it is not one. The name in it may hold spaces and parentheses. */
+/**
+ * Parses a /proc/<pid>/stat line; returns undefined if it is malformed. The command name may contain spaces and
+ * parentheses.
+ */
 export function parseStat(line: string): ProcessStat | undefined {
   const close = line.lastIndexOf(")");
   const pid = Number.parseInt(line, 10);
@@ -39,14 +42,14 @@ export function parseStat(line: string): ProcessStat | undefined {
   return { pid, state, startTicks, parent: Number(parent), processGroup: group, session: leader };
 }
 
-/** The process's stat, or undefined if there is none with that id: to ask for that first is cheaper than an error. */
+/** Returns undefined if the process does not exist. An existence check is cheaper than an exception. */
 export async function readStat(pid: number): Promise<ProcessStat | undefined> {
   return existsSync(`/proc/${pid}`) ? statOf(pid) : undefined;
 }
 
 /**
- * The kernel has it at hand: to read it aside, as a disk is read, would cost twenty times as much. Node reads UTF-8 in one step, and
- * any other encoding in five.
+ * Synchronous: /proc is in kernel memory, and an asynchronous read costs 20 times as much. Node reads UTF-8 in one step
+ * and other encodings in five.
  */
 function statOf(pid: number): ProcessStat | undefined {
   try {
@@ -56,7 +59,7 @@ function statOf(pid: number): ProcessStat | undefined {
   }
 }
 
-/** Whether any process has that id, a zombie too. Costs one system call. */
+/** Whether a process with this PID exists, including a zombie. Costs one system call. */
 export function isTaken(pid: number): boolean {
   try {
     return process.kill(pid, 0);
@@ -65,7 +68,7 @@ export function isTaken(pid: number): boolean {
   }
 }
 
-/** To those of the processes that still are there. */
+/** Ignores processes that no longer exist. */
 export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL"): void {
   for (const pid of pids) {
     try {
@@ -76,13 +79,13 @@ export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL
   }
 }
 
-/** True while this very process has not ended; a zombie has. */
+/** Whether this exact process is still running. A zombie counts as exited. */
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   const found = await readStat(identity.pid);
   return found !== undefined && found.startTicks === identity.startTicks && !hasEnded(found);
 }
 
-/** Whether the process is of a container of that id, whichever runtime started it: its environment or its cgroup says so. */
+/** Whether the process belongs to the container, in either runtime, judging by its environment and cgroup. */
 export async function isOfContainer(pid: number, id: string): Promise<boolean> {
   if (pid <= 0) return false;
   const texts = ["environ", "cgroup"].map((name) =>
@@ -92,21 +95,21 @@ export async function isOfContainer(pid: number, id: string): Promise<boolean> {
 }
 
 /**
- * The processes of the machine, looked through once for all who ask at the same time: of a thousand tasks that end together
- * each would look through the others'.
+ * Scans the host's processes once for all concurrent callers. Otherwise a thousand tasks exiting together would each
+ * scan all processes.
  */
 export class ProcessTable {
-  /** By their sessions. */
+  /** The next scan's result, by session ID. */
   #next: Promise<ReadonlyMap<number, readonly ProcessStat[]>> | null = null;
   #last: Promise<unknown> = Promise.resolve();
   readonly #isKnown: (pid: number) => boolean;
 
-  /** @param isKnown whether a process is surely in no session that is asked for: it is not looked at */
+  /** @param canSkip whether a process is known not to be in any queried session */
   constructor(isKnown: (pid: number) => boolean = () => false) {
     this.#isKnown = isKnown;
   }
 
-  /** Every live process of the session, in a look that begins after this call. */
+  /** Returns the session's live processes from a scan that starts after this call. */
   async sessionMembers(session: number): Promise<readonly ProcessStat[]> {
     this.#next ??= this.#last.then(() => this.#look());
     return (await this.#next).get(session) ?? [];
@@ -116,7 +119,7 @@ export class ProcessTable {
     this.#next = null;
     const begunMs = performance.now();
     const look = liveProcesses(this.#isKnown).then(bySession);
-    // Others that ask meanwhile share the next look.
+    // Callers that arrive in the meantime share the next scan.
     this.#last = look
       .catch(() => undefined)
       .then(() => Math.max(TABLE_REST_MS, TABLE_REST_FACTOR * (performance.now() - begunMs)))
@@ -141,7 +144,10 @@ export async function processIds(): Promise<readonly number[]> {
     .map(Number);
 }
 
-/** All words of the command lines of what runs: a script is in that of its interpreter, and of who begins that. */
+/**
+ * All command line arguments of all running processes. A script's path appears in those of its interpreter and its
+ * launcher.
+ */
 export async function runningWords(): Promise<ReadonlySet<string>> {
   const read = (pid: number) => readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
   const lines = await Promise.all((await processIds()).map(read));
@@ -159,7 +165,7 @@ async function liveProcesses(isKnown: (pid: number) => boolean): Promise<readonl
   return live;
 }
 
-/** Differs after every boot of the machine. */
+/** Changes with every boot. */
 export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "latin1")).trim();
 }

@@ -1,16 +1,15 @@
-// Finds the program of a command as execvp(3) would, so that a command that cannot run fails before anything of it
-// is started.
+// Resolves a command's executable like execvp(3), so that a missing program fails the launch before anything starts.
 import { access, constants, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { Account } from "./accounts.ts";
 
-/** What execvp(3) looks through when the environment has no PATH, and the administrator's folders. */
+/** The default search path of execvp(3), plus the sbin directories. */
 export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /**
- * The path to execute, or undefined if there is none that the account may execute. A name with a slash is taken
- * relative to the folder; an empty PATH entry means the folder too.
- * @param account undefined: this process's own
+ * Returns the executable's path, or undefined if the account cannot execute any candidate. A name with a slash and an
+ * empty PATH entry are resolved against `dir`.
+ * @param account undefined for the current user
  */
 export async function findProgram(
   name: string,
@@ -40,7 +39,7 @@ async function isExecutable(path: string, account: Account | undefined): Promise
   }
 }
 
-/** The permission bits alone; what the folders above or access control lists forbid shows when the command starts. */
+/** Checks only the file's mode bits. Restrictions from parent directories or ACLs surface when the command starts. */
 export function mayExecute(
   file: { readonly mode: number; readonly uid: number; readonly gid: number },
   account: Account,
@@ -51,7 +50,7 @@ export function mayExecute(
   return (file.mode & 0o001) !== 0;
 }
 
-/** A program of the host: on this process's PATH, or in the system's directories. */
+/** Finds a host program on this process's PATH or in the system directories. */
 export function findInstalled(name: string): Promise<string | undefined> {
   return findProgram(name, `${process.env.PATH ?? ""}:${DEFAULT_PATH}`, "/", undefined);
 }

@@ -1,4 +1,4 @@
-// Other limits for a container that runs, by its cgroups, whichever runtime has made them.
+// Updates the cgroup limits of a running container in either runtime.
 import { access, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../kernel/ids.ts";
@@ -9,8 +9,8 @@ import { isOfPods, podCgroup } from "./pod-cgroups.ts";
 import { cgroupsOf } from "./statistics.ts";
 
 /**
- * Rejects if the kernel does not take a limit. A container without cgroups of its own has none.
- * @param pid of one of its processes; 0 for a pod
+ * Rejects if the kernel rejects a limit. A no-op for a container without its own cgroups.
+ * @param pid any of the container's processes; 0 for a pod
  */
 export async function resizeContainer(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
   const cgroups = pid === 0 ? null : await cgroupsOf(id, pid);
@@ -24,7 +24,7 @@ export async function resizeContainer(id: ContainerId, pid: number, limits: Cont
     const settings = cgroups === null ? changes.filter(isOfPods) : changes;
     const write = ({ file, value }: (typeof settings)[number]) =>
       writeFile(join(folder, file), value, { flag: "r+" });
-    // Version 1 wants memory with swap raised first and lowered last: what does not go at first goes then.
+    // cgroup v1 requires the memory+swap limit to be raised first and lowered last. Writing twice handles both cases.
     for (const setting of settings) await write(setting).catch(() => undefined);
     for (const setting of settings) {
       const isWritten = !setting.optional || (await isThere(join(folder, setting.file)));

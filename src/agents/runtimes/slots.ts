@@ -1,4 +1,4 @@
-// So many pieces of work at one time; others wait for their turn.
+// A counting semaphore that limits concurrency. Waiters run in FIFO order.
 
 export class Slots {
   readonly #waiting: (() => void)[] = [];
@@ -14,7 +14,7 @@ export class Slots {
     try {
       return await work();
     } finally {
-      // A slot goes from hand to hand while anybody waits.
+      // Hand the permit directly to the next waiter.
       const next = this.#waiting.shift();
       if (next === undefined) this.#free++;
       else next();

@@ -1,5 +1,4 @@
-// What a container uses, from its cgroups of either version; from its processes where it has none for that. Read when
-// somebody asks, never before.
+// Reads a container's resource usage on demand from cgroup v1 or v2, falling back to its processes in /proc.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ResourceStatistics } from "../../contract/types.ts";
@@ -8,25 +7,25 @@ import { type CgroupMount, parseCgroupMounts } from "./cgroup-mounts.ts";
 import { cgroupMembers } from "./cgroups.ts";
 import { ProcessTable } from "./proc.ts";
 
-/** USER_HZ: the unit of times in /proc and in cgroups of version 1, on every architecture that Node runs on. */
+/** USER_HZ: the time unit of /proc and cgroup v1 on every architecture that Node supports. */
 const TICKS_PER_SECOND = 100;
 const US_PER_SECOND = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 const MS_PER_SECOND = 1_000;
-/** Limits from here on are none: version 1 writes the largest number of pages that there can be. Bytes. */
+/** Values at or above this mean no limit: cgroup v1 reports the maximum page count in bytes. */
 const UNLIMITED_BYTES = 2 ** 60;
-/** Both runtimes put a container's cgroup somewhere below this folder, under the container's id. */
+/** Both runtimes create a container's cgroup under this directory, named by the container ID. */
 const OWN_FOLDER = "/tepui/";
 
 type Statistics = (id: ContainerId, pid: number) => Promise<ResourceStatistics | null>;
 
-/** What is the same for every container of a machine. */
+/** Host state shared by all containers. */
 interface Machine {
   readonly mounts: readonly CgroupMount[];
   readonly table: ProcessTable;
 }
 
-/** Of one runtime. It looks through the machine's mounts once, and through its processes once for all that ask together. */
+/** Creates a runtime's statistics reader. It reads the mounts once, and concurrent calls share one /proc scan. */
 export function containerStatistics(): Statistics {
   let machine: Promise<Machine> | null = null;
   return async (id, pid) => {
@@ -39,14 +38,17 @@ async function lookAround(): Promise<Machine> {
   return { mounts: parseCgroupMounts(await textOf("/proc/self/mountinfo")), table: new ProcessTable() };
 }
 
-/** Null if there is nothing of the container. @param pid of one of its processes */
+/**
+ * Returns null if the container has no processes.
+ * @param pid any of its processes
+ */
 async function statisticsOf(
   { mounts, table }: Machine,
   id: ContainerId,
   pid: number,
 ): Promise<ResourceStatistics | null> {
   const cgroups = cgroupsIn(await textOf(`/proc/${pid}/cgroup`), mounts, id);
-  // Its processes are in each of its cgroups.
+  // Each of the container's cgroups lists all its processes.
   const [anyCgroup] = cgroups.values();
   const members = anyCgroup === undefined ? [] : await cgroupMembers([anyCgroup]);
   const pids = members.length > 0 ? members : (await table.sessionMembers(pid)).map((each) => each.pid);
@@ -61,7 +63,7 @@ async function statisticsOf(
   };
 }
 
-/** Folder of the container's cgroup by controller; "" is that of version 2. */
+/** The container's cgroup directory by controller. The key "" is the v2 cgroup. */
 type Cgroups = ReadonlyMap<string, string>;
 
 export async function cgroupsOf(id: ContainerId, pid: number): Promise<Cgroups> {
@@ -70,8 +72,8 @@ export async function cgroupsOf(id: ContainerId, pid: number): Promise<Cgroups> 
 }
 
 /**
- * Where the kernel says that a process is: also for one that is nested in another container.
- * @param text of its /proc/<pid>/cgroup
+ * Finds a container's cgroups from one of its processes. Also works for nested containers.
+ * @param text contents of /proc/<pid>/cgroup
  */
 export function cgroupsIn(text: string, mounts: readonly CgroupMount[], id: string): Cgroups {
   const found = new Map<string, string>();
@@ -89,7 +91,7 @@ export function cgroupsIn(text: string, mounts: readonly CgroupMount[], id: stri
   return found;
 }
 
-/** Up to the container's own folder: it may have made others in that. */
+/** Cuts the path after the container's own cgroup, which may have children that the container created. */
 function ownPart(path: string, id: string): string | null {
   const start = path.indexOf(OWN_FOLDER);
   const parts = path.slice(start).split("/");
@@ -109,7 +111,7 @@ async function timesOf(pids: readonly number[]): Promise<readonly ProcessTimes[]
   return found.filter((each) => each !== null);
 }
 
-/** With the children that it has waited for. Fields of proc_pid_stat(5), counted after the name. */
+/** Includes reaped children. The proc_pid_stat(5) fields are indexed from after the command name. */
 async function timesOfProcess(pid: number): Promise<ProcessTimes | null> {
   const line = await textOf(`/proc/${pid}/stat`);
   const fields = line
@@ -151,7 +153,7 @@ async function cpuStatistics(
   };
 }
 
-/** `rss`: what belongs to the processes alone, without files that the kernel keeps for them. */
+/** `rss` is anonymous memory, without the page cache. */
 async function memoryStatistics(
   cgroups: Cgroups,
   processes: readonly ProcessTimes[],
@@ -196,7 +198,7 @@ function known<Name extends keyof ResourceStatistics>(
   return value === undefined ? {} : { [name]: value };
 }
 
-/** Lines of a name and a number. */
+/** Parses a flat-keyed cgroup file: one name and number per line. */
 async function numbersIn(folder: string | undefined, file: string): Promise<ReadonlyMap<string, number>> {
   if (folder === undefined) return new Map();
   const lines = (await textOf(join(folder, file))).split("\n").map((line) => line.split(" "));

@@ -1,5 +1,6 @@
-// Terminals of containers that go on without the agent. Each has a folder with a named pipe, into which whoever is attached
-// types and which the program that holds the terminal keeps open; and with a mark once all that was shown is in the sandbox.
+// Container terminals that outlive the agent. Each has a directory with an input FIFO, which the terminal's owner keeps
+// open and attached clients write to, and a marker file that is created once all output has been flushed to the
+// sandbox.
 import { constants, existsSync, openSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { Socket } from "node:net";
@@ -19,7 +20,7 @@ export function terminalFiles(folder: string): TerminalFiles {
   return { keyboard: join(folder, "keyboard"), shown: join(folder, "shown") };
 }
 
-/** @param folder absolute path; made if it is not there */
+/** @param dir absolute path; created if missing */
 export async function makeTerminalFiles(folder: string): Promise<TerminalFiles> {
   const files = terminalFiles(folder);
   await makePipe(files.keyboard);
@@ -30,13 +31,13 @@ export async function removeTerminalFiles(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-/** Undefined if there is no terminal, or none any more. To end it is no end to the terminal. */
+/** Returns undefined if there is no open terminal. Closing the stream does not close the terminal. */
 export function openKeyboard(folder: string): Writable | undefined {
   try {
-    // Fails unless somebody reads it.
+    // Fails with ENXIO if the FIFO has no reader.
     const fd = openSync(terminalFiles(folder).keyboard, constants.O_WRONLY | constants.O_NONBLOCK);
     const keyboard = new Socket({ fd, readable: false, writable: true });
-    // The terminal may end before all is read.
+    // The terminal may close before all input is read.
     keyboard.on("error", () => undefined);
     return keyboard;
   } catch (error) {
@@ -45,7 +46,7 @@ export function openKeyboard(folder: string): Writable | undefined {
   }
 }
 
-/** Resolves when all that an ended container has shown is in its sandbox, or cannot be waited for any longer. */
+/** Resolves when an exited container's terminal output has been flushed to its sandbox, or after a timeout. */
 export async function untilShown(folder: string, clock: Clock): Promise<void> {
   const { keyboard, shown } = terminalFiles(folder);
   if (!existsSync(keyboard)) return;

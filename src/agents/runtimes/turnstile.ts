@@ -1,10 +1,10 @@
-// To begin a program holds the agent's thread until the kernel has it running, on a busy machine for a good part of a
-// second. One in each turn of the event loop: in between, masters are answered and executors heard.
+// Limits spawns to one per event-loop tick, so that the agent can serve masters and executors in between. A spawn
+// blocks the event loop until exec, which can take most of a second on a busy host.
 
 export class Turnstile {
   #last: Promise<void> = Promise.resolve();
 
-  /** Resolves in a turn that no other caller gets. */
+  /** Resolves in a different tick for each caller. */
   pass(): Promise<void> {
     this.#last = this.#last.then(() => new Promise((resolve) => setImmediate(resolve)));
     return this.#last;

@@ -1,4 +1,5 @@
-// Volumes at the launch of a container: that they are there, whose they are, and links to them for plain processes. A sandbox and a volume may be full of what tasks have left: no link in them is followed.
+// Prepares volumes at launch: checks that they exist, sets their owner and, for plain processes, symlinks them into the
+// sandbox. Tasks control the contents of sandboxes and volumes, so symlinks in them are never followed.
 import { constants } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readlink, stat, symlink, unlink } from "node:fs/promises";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
@@ -7,13 +8,13 @@ import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
 
 const FOLDER_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
-/** Should it have become something that makes its readers wait, nobody does. */
+/** O_NONBLOCK prevents blocking if the file has been replaced with a FIFO. */
 const FILE_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const FOLDER_MODE = 0o755;
 
 /**
- * Gives volumes to the user of the container; root needs none of that.
- * @throws RuntimeFailure for one that is not there
+ * Makes the container's user the owner of the volumes, unless that user is root.
+ * @throws RuntimeFailure if a volume is missing
  */
 export async function prepareVolumes(
   volumes: readonly VolumeMount[] | undefined,
@@ -33,7 +34,7 @@ export async function prepareVolumes(
   }
 }
 
-/** @param owner of folders on the way from the sandbox to the links */
+/** @param owner the owner of the directories created between the sandbox and the links */
 export async function linkVolumes(
   sandbox: string,
   volumes: readonly VolumeMount[] | undefined,
@@ -54,8 +55,8 @@ export async function linkVolumes(
 }
 
 /**
- * What else a plain process is to see: other kinds than these are refused before.
- * @param owner of folders that are made
+ * Links host and sandbox volumes for a plain process. Other kinds have already been rejected.
+ * @param owner the owner of new directories
  */
 export async function linkMounts(spec: ContainerSpec, owner: Account | undefined): Promise<void> {
   for (const mount of spec.mounts ?? []) {
@@ -76,7 +77,7 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
   }
 }
 
-/** A link that an earlier volume has left in an executor's sandbox makes room; anything else does not. */
+/** Replaces a symlink left by an earlier volume in an executor's sandbox, but no other kind of file. */
 async function link(source: string, path: string): Promise<void> {
   try {
     await symlink(source, path);
@@ -89,7 +90,9 @@ async function link(source: string, path: string): Promise<void> {
   }
 }
 
-/** The folder or file of a sandbox that is meant; a folder is made where there is nothing. No link on the way is followed. */
+/**
+ * Opens a file or directory in a sandbox without following symlinks. Creates a directory if the path does not exist.
+ */
 export async function openMount(
   { sandbox, path }: Pick<SandboxMount, "sandbox" | "path">,
   owner: Account | undefined,
@@ -106,7 +109,7 @@ export async function openMount(
   }
 }
 
-/** Makes what is missing. Each step is taken from the folder before it, which is held open. */
+/** Opens each component relative to its open parent, like openat(2), and creates missing directories. */
 export async function openBelow(
   root: string,
   parts: readonly string[],

@@ -1,14 +1,14 @@
-// Exit codes of shells and of runc, turned back into the raw status of wait(2).
+// Converts the exit codes of shells and runc to a wait(2) status.
 
-/** Raw status of a process ended by SIGKILL; also stands for "ended, and nobody saw how" (shim killed, machine reboot). */
+/** The wait status for SIGKILL. Also used when the exit status is unknown (shim killed, host rebooted). */
 export const WAIT_STATUS_KILLED = 9;
 
 const SIGNAL_BASE = 128;
 const HIGHEST_SIGNAL = 64;
 
 /**
- * Shells and runc report a process ended by signal N as 128 + N, so a program that itself exits with such a code is
- * taken for one that was ended by the signal: the two cannot be told apart from outside.
+ * Shells and runc report termination by signal N as 128 + N. A program that exits with such a code is indistinguishable
+ * and is treated as signaled.
  * @param code 0 to 255
  */
 export function waitStatusOfCode(code: number): number {

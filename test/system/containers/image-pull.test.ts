@@ -66,7 +66,7 @@ test("what cannot be pulled fails with the cause", async () => {
   const { code, stderr } = await run(`${host}/tepui/busybox:none`);
   expect(stderr).toContain(`${host} has no tag "none" of tepui/busybox`);
   expect(code).toBe(1);
-  expect((await run(`${registry.address}/tepui/busybox:none`)).stderr).toContain("wants a login");
+  expect((await run(`${registry.address}/tepui/busybox:none`)).stderr).toContain("requires authentication");
 });
 
 test("an image may bring its login, where the agent has none", async () => {

@@ -110,7 +110,9 @@ test("none has loopback only; a network that is not there is named", async () =>
   ]);
   expect(none.stdout).toMatch(/^1\n1: lo: .*UP/);
   expect(unknown.code).toBe(1);
-  expect(unknown.stderr).toContain(`no CNI network "nowhere" in ${directory}; there are "lab"`);
+  expect(unknown.stderr).toContain(
+    `CNI network "nowhere" not found in ${directory}; available networks: "lab"`,
+  );
 });
 
 test("a network by name: its plugins hear what Mesos' do, and the same at the end, whatever its file says then", async () => {

@@ -121,8 +121,14 @@ describe("the container spec", () => {
       "MAX_ARGUMENT_",
     ],
     [{ value: "x".repeat(1_500_000) }, "MAX_COMMAND_BYTES"],
-    [{ value: "run", environment: { variables: [{ name: "A=B", value: "" }] } }, '"A=B" cannot be the name'],
-    [{ value: "run", environment: { variables: [{ name: "", value: "x" }] } }, '"" cannot be the name'],
+    [
+      { value: "run", environment: { variables: [{ name: "A=B", value: "" }] } },
+      '"A=B" is not a valid environment variable name',
+    ],
+    [
+      { value: "run", environment: { variables: [{ name: "", value: "x" }] } },
+      '"" is not a valid environment variable name',
+    ],
     [{ value: "a\0b" }, "NUL byte"],
   ])(
     "is not launched for a command that cannot be executed, which is TASK_ERROR: %#",

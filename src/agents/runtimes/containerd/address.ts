@@ -1,10 +1,11 @@
-// Where containerd listens and its files are, apart from what speaks to it: that is a gRPC client, which few processes need.
+// Default paths of containerd and CDI. They are in a separate file so that importing them does not load the gRPC
+// client.
 
-/** Of the Debian package. */
+/** The socket path of the Debian package. */
 export const DEFAULT_CONTAINERD_ADDRESS = "/run/containerd/containerd.sock";
 
-/** Where containerd looks for the hosts.toml files of registries, if its `config_path` says nothing else. */
+/** containerd's default `config_path` for the hosts.toml files of registries. */
 export const DEFAULT_HOSTS_FOLDER = "/etc/containerd/certs.d";
 
-/** Where tools of makers describe devices (CDI); what is in a later one goes before. */
+/** CDI spec directories. Later ones take precedence. */
 export const DEFAULT_CDI_FOLDERS: readonly string[] = ["/etc/cdi", "/var/run/cdi"];

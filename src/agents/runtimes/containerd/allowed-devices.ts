@@ -1,4 +1,5 @@
-// `--allowed-devices`, as Mesos reads it: `{"allowed_devices":[{"device":{"path":"/dev/fuse"},"access":{"read":true}}]}`.
+// Parses `--allowed-devices` in Mesos' format:
+// `{"allowed_devices":[{"device":{"path":"/dev/fuse"},"access":{"read":true}}]}`.
 import type { DeviceWish } from "../../wishes/types.ts";
 
 interface Row {
@@ -6,18 +7,19 @@ interface Row {
   readonly access?: { readonly read?: unknown; readonly write?: unknown; readonly mknod?: unknown };
 }
 
-/** @throws Error that says what is wrong */
+/** @throws Error if the value is invalid */
 export function parseAllowedDevices(text: string): readonly DeviceWish[] {
   const { allowed_devices: rows } = (JSON.parse(text) ?? {}) as { readonly allowed_devices?: unknown };
-  if (!Array.isArray(rows)) throw new Error('it must be an object with the list "allowed_devices"');
+  if (!Array.isArray(rows)) throw new Error('expected an object with the list "allowed_devices"');
   return rows.map((row: Row) => {
     const path = row.device?.path;
     if (typeof path !== "string" || !path.startsWith("/")) {
-      throw new Error('each of "allowed_devices" needs a "device" with an absolute "path"');
+      throw new Error('each entry in "allowed_devices" needs a "device" with an absolute "path"');
     }
     const { read, write, mknod } = row.access ?? {};
     const access = `${read === true ? "r" : ""}${write === true ? "w" : ""}${mknod === true ? "m" : ""}`;
-    if (access === "") throw new Error(`${path} needs an "access" with "read", "write" or "mknod" true`);
+    if (access === "")
+      throw new Error(`${path} needs an "access" with "read", "write" or "mknod" set to true`);
     return { source: path, target: path, access };
   });
 }

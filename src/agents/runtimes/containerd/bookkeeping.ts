@@ -1,17 +1,17 @@
-// What the containerd runtime keeps on its own about a container: that a launch was begun, that it got as far as
-// running, and how it ended. The rest is in containerd. One small file per container, in which each stage is written over the
-// one before: so its end finds room on a full disk.
+// The containerd runtime's own record of each container's lifecycle stage and exit status; all other state is in
+// containerd. Each container has one small file that is overwritten in place, so that its exit can be recorded on a
+// full disk.
 import { constants } from "node:fs";
 import { mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 
 export type ContainerBook =
-  /** Nothing of it runs, whatever containerd has of it. */
+  /** The container has not started, although containerd may already have resources for it. */
   | { readonly stage: "preparing" }
-  /** Nobody knows how far it got: a loss of power has taken what was written, or an agent of version 0.1.0 wrote nothing. */
+  /** The stage is unknown: the file is empty after a power loss, or because an agent of version 0.1.0 created it. */
   | { readonly stage: "launching" }
-  /** Or about to. */
+  /** Running or about to start. */
   | { readonly stage: "running"; readonly pid: number; readonly group?: ContainerId }
   | {
       readonly stage: "ended";
@@ -22,10 +22,10 @@ export type ContainerBook =
     };
 
 export interface Bookkeeping {
-  /** False if there is a book of that id already. */
+  /** Returns false if a record with this ID already exists. */
   create(id: ContainerId): Promise<boolean>;
   write(id: ContainerId, book: ContainerBook): Promise<void>;
-  /** Writes only into a book that is there: its container may be removed meanwhile. */
+  /** Updates the record only if it still exists, since the container may be removed concurrently. */
   complete(id: ContainerId, book: ContainerBook): Promise<void>;
   read(id: ContainerId): Promise<ContainerBook | undefined>;
   remove(id: ContainerId): Promise<void>;
@@ -33,10 +33,10 @@ export interface Bookkeeping {
 }
 
 const SUFFIX = ".json";
-/** Every stage has this length, with blanks at its end: less than a sector, so that it is written whole. */
+/** Records are padded with spaces to this length. It is less than a disk sector, so writes are atomic. */
 const BOOK_BYTES = 128;
 
-/** @param directory absolute path; made if it is not there */
+/** @param directory absolute path; created if missing */
 export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const pathOf = (id: ContainerId) => join(directory, `${id}${SUFFIX}`);
@@ -78,7 +78,7 @@ function ignoreMissing(error: NodeJS.ErrnoException): void {
 
 async function readBook(path: string): Promise<ContainerBook | undefined> {
   try {
-    // A loss of power leaves nothing in it, or zeros.
+    // After a power loss, the file may be empty or contain zeros.
     const text = (await readFile(path, "utf8")).replaceAll("\0", "");
     return text === "" ? { stage: "launching" } : (JSON.parse(text) as ContainerBook);
   } catch (error) {

@@ -1,11 +1,11 @@
-// Devices as files of the Container Device Interface describe them: what has to be in a container for a device of some maker,
-// under a name such as `nvidia.com/gpu=0`. The files are read anew for each container, as tools write them at any time.
+// Reads Container Device Interface (CDI) specs, which describe the container edits needed for a vendor's device such as
+// `nvidia.com/gpu=0`. The files are reread for each container, because vendor tools can update them at any time.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { RuntimeFailure } from "../../runtime.ts";
 
-/** What the specification calls containerEdits; other fields change nothing here. */
+/** The specification's containerEdits. Other fields are ignored. */
 export interface ContainerEdits {
   readonly env?: readonly string[];
   readonly deviceNodes?: readonly DeviceNode[];
@@ -42,15 +42,15 @@ interface SpecFile {
 }
 
 interface Edits {
-  /** Of its file. */
+  /** The edits that apply to every device in the spec file. */
   readonly shared: ContainerEdits;
   readonly own: ContainerEdits;
 }
 
 interface Known {
-  /** By full name. */
+  /** By fully qualified name. */
   readonly devices: ReadonlyMap<string, Edits>;
-  /** Files that cannot be read, with the reason. */
+  /** One message per invalid file. */
   readonly faults: readonly string[];
 }
 
@@ -76,11 +76,11 @@ async function readCdi(folders: readonly string[]): Promise<Known> {
 
 function specFile(document: unknown): SpecFile {
   const { kind, devices } = (document ?? {}) as Partial<SpecFile>;
-  if (typeof kind !== "string" || !Array.isArray(devices)) throw new Error("it has no kind and devices");
+  if (typeof kind !== "string" || !Array.isArray(devices)) throw new Error('"kind" or "devices" is missing');
   return document as SpecFile;
 }
 
-/** @throws RuntimeFailure that names a device that no file describes */
+/** @throws RuntimeFailure if no CDI spec describes one of the devices */
 export async function editsFor(
   names: readonly string[],
   folders: readonly string[],
@@ -90,8 +90,8 @@ export async function editsFor(
 }
 
 /**
- * What the files of the devices ask for whichever of theirs it is, and what is each one's own.
- * @throws RuntimeFailure that names a device that no file describes
+ * Returns the spec-level and the device-level edits separately.
+ * @throws RuntimeFailure if no CDI spec describes one of the devices
  */
 export async function partsOf(
   names: readonly string[],
@@ -102,8 +102,8 @@ export async function partsOf(
   const parts = names.map((name) => {
     const found = devices.get(name);
     if (found !== undefined) return found;
-    const others = faults.length === 0 ? "" : `; unreadable: ${faults.join("; ")}`;
-    const text = `no file in ${folders.join(", ")} describes the device "${name}"${others}`;
+    const others = faults.length === 0 ? "" : `; invalid files: ${faults.join("; ")}`;
+    const text = `no CDI spec in ${folders.join(", ")} describes the device "${name}"${others}`;
     throw new RuntimeFailure("launch-failed", text);
   });
   return {
@@ -113,8 +113,7 @@ export async function partsOf(
 }
 
 /**
- * Full names of the GPUs that there are, each once: makers give some several names, and one for all of them.
- * @returns also the files that cannot be read, with the reason
+ * Returns one fully qualified name per GPU, skipping aliases and the "all" device, and a message for each invalid file.
  */
 export async function cdiGpus(
   folders: readonly string[],

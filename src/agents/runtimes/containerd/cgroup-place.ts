@@ -1,4 +1,4 @@
-// Where the cgroups of an agent's containers are.
+// The cgroup paths of an agent's containerd containers.
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
@@ -6,12 +6,15 @@ import type { Hierarchy } from "../cgroup-mounts.ts";
 import { detectHierarchies } from "../cgroups.ts";
 import { podCgroup } from "../pod-cgroups.ts";
 
-/** Tells this agent from others of the machine. @param directory absolute path of its runtime's books */
+/**
+ * Distinguishes this agent from others on the host.
+ * @param directory absolute path of the runtime's state directory
+ */
 export function agentKeyOf(directory: string): string {
   return createHash("sha256").update(directory).digest("hex").slice(0, 12);
 }
 
-/** Path below the cgroup roots, without a slash at the start. */
+/** Relative to the hierarchy root, without a leading slash. */
 export function cgroupParent(directory: string): string {
   return `tepui/${agentKeyOf(directory)}`;
 }
@@ -20,7 +23,7 @@ export async function memoryHierarchy(): Promise<Hierarchy | undefined> {
   return (await detectHierarchies()).find(({ controllers }) => controllers.includes("memory"));
 }
 
-/** @param pod in which the container is; undefined if it is in none */
+/** @param pod the container's pod, if any */
 export function containerCgroup(
   { mount }: Hierarchy,
   directory: string,

@@ -1,9 +1,9 @@
-// Messages of containerd and its shims as bytes, and back.
+// Encodes and decodes the protobuf messages of containerd and its shims.
 import protobuf from "protobufjs";
 import { PROTOCOL } from "./protocol.ts";
 
 export interface Codec {
-  /** One that is encoded already stays as it is. */
+  /** Returns an already encoded message unchanged. */
   encode(type: string, message: unknown): Buffer;
   decode<Message>(type: string, bytes: Uint8Array): Message;
 }

@@ -1,7 +1,7 @@
-// runc tells in words only that it could not execute the program.
+// Recognizes runc's exec failures, which it reports only as error text.
 import { RuntimeFailure } from "../../runtime.ts";
 
-/** Undefined if the error says something else. */
+/** Returns undefined for any other error. */
 export function commandFailure(error: unknown): RuntimeFailure | undefined {
   const match = error instanceof Error ? /exec: "(.*?)": (.*?)(: unknown)?$/.exec(error.message) : null;
   if (match === null) return undefined;

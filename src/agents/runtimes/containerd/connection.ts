@@ -1,4 +1,4 @@
-// A gRPC connection to containerd over its unix socket: calls, streams, and what their failures mean.
+// The gRPC client for containerd's Unix socket: unary calls, streams and error mapping.
 import {
   Client,
   type ClientDuplexStream,
@@ -20,19 +20,19 @@ import { type Codec, createCodec } from "./codec.ts";
 import type { Method } from "./methods.ts";
 
 export interface CallOptions {
-  /** Protects what the call creates from garbage collection. */
+  /** A lease that protects the resources created by the call from garbage collection. */
   readonly lease?: string;
-  /** Milliseconds; CALL_TIMEOUT_MS when absent. */
+  /** Defaults to CALL_TIMEOUT_MS. */
   readonly timeoutMs?: number;
 }
 
-/** Its codec is for messages that come another way; streams take encoded ones, too. */
+/** Exposes the codec for messages that use another transport. Streams also accept encoded messages. */
 export interface Connection extends Codec {
   readonly address: string;
   readonly namespace: string;
-  /** Rejects with a RuntimeFailure "unavailable" that says what to do. */
+  /** Rejects with a RuntimeFailure "unavailable" that includes troubleshooting advice. */
   ready(): Promise<void>;
-  /** Rejects with a ServiceError. Waits for the connection to come back if it is broken. */
+  /** Rejects with a ServiceError. Waits for a reconnect if the connection is down. */
   call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
@@ -50,7 +50,10 @@ export interface Connection extends Codec {
   close(): void;
 }
 
-/** Nothing is sent before the first call. @param address absolute path of the socket */
+/**
+ * Connects lazily, on the first call.
+ * @param address absolute path of the socket
+ */
 export function connect(address: string, namespace: string): Connection {
   const { encode, decode } = createCodec();
   const client = new Client(`unix:${address}`, credentials.createInsecure(), {
@@ -111,7 +114,7 @@ export function isAlreadyThere(error: unknown): boolean {
   return isStatus(error, status.ALREADY_EXISTS);
 }
 
-/** For calls whose "there is no such thing" is as good as success. */
+/** Treats NOT_FOUND as success. */
 export async function ignoreNotFound(call: Promise<unknown>): Promise<void> {
   try {
     await call;
@@ -120,7 +123,7 @@ export async function ignoreNotFound(call: Promise<unknown>): Promise<void> {
   }
 }
 
-/** For creations that another may have done before. */
+/** Treats ALREADY_EXISTS as success. */
 export async function ignoreAlreadyThere(call: Promise<unknown>): Promise<void> {
   try {
     await call;
@@ -129,7 +132,7 @@ export async function ignoreAlreadyThere(call: Promise<unknown>): Promise<void> 
   }
 }
 
-/** The expected failure that an error of a call stands for; other errors are returned as they are. */
+/** Converts a gRPC error to a RuntimeFailure. Returns other errors unchanged. */
 export function asRuntimeFailure(error: unknown, address: string): unknown {
   if (!isServiceError(error)) return error;
   if (error.code === status.UNAVAILABLE || error.code === status.DEADLINE_EXCEEDED) {
@@ -141,7 +144,11 @@ export function asRuntimeFailure(error: unknown, address: string): unknown {
 export function unavailable(address: string, reason: string, cause?: unknown): RuntimeFailure {
   const advice =
     "is it installed (apt-get install --no-remove containerd) and running (systemctl start containerd), and may this user open the socket?";
-  return new RuntimeFailure("unavailable", `no containerd at ${address}: ${reason}; ${advice}`, { cause });
+  return new RuntimeFailure(
+    "unavailable",
+    `cannot connect to containerd at ${address}: ${reason}; ${advice}`,
+    { cause },
+  );
 }
 
 function isServiceError(error: unknown): error is ServiceError {

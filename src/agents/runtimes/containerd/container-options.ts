@@ -1,5 +1,4 @@
-// Puts together what the OCI runtime configuration of a container is made of: its spec, its image, and what the agent's
-// operator says.
+// Collects the inputs of a container's OCI runtime spec from the container spec, the image and the agent's settings.
 import { constants } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
@@ -20,7 +19,10 @@ import { mergeEnvironment, type OciOptions } from "./oci-spec.ts";
 import { podIpc } from "./pod-ipc.ts";
 import { cgroupPathOf, type Session } from "./session.ts";
 
-/** @param root mounts of the container's root @throws RuntimeFailure for what it cannot have */
+/**
+ * @param root the mounts of the container's root file system
+ * @throws RuntimeFailure if a requested option cannot be provided
+ */
 export async function containerOptions(
   session: Session,
   spec: ContainerSpec,
@@ -36,7 +38,7 @@ export async function containerOptions(
   await ownSandbox(sandbox, account);
   const cdiNames = [...(linux.cdiDevices ?? []), ...(spec.gpus?.devices ?? [])];
   const cdiFolders = session.isolation.cdiFolders ?? DEFAULT_CDI_FOLDERS;
-  // Programs find what they need for GPUs that come later.
+  // Apply the spec-level edits (drivers, libraries) of GPUs that may be added later, too.
   const { shared } = await partsOf([...cdiNames, ...(spec.gpus?.possible ?? [])], cdiFolders);
   const { own } = await partsOf(cdiNames, cdiFolders);
   const edits = [...shared, ...own];
@@ -80,7 +82,7 @@ export async function containerOptions(
   };
 }
 
-/** The agent has given it to a user that the machine knows; the image may mean another one. */
+/** The agent made a host user the sandbox's owner, but the user may have a different UID in the image. */
 async function ownSandbox(sandbox: string, { uid, gid }: Account): Promise<void> {
   if (uid === 0) return;
   const folder = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);

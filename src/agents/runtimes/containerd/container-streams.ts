@@ -1,5 +1,5 @@
-// Where containerd brings what a container writes and reads. Output goes by the output script to the sandbox' files; a terminal has
-// a pipe for what is typed, which a script of its own keeps open: containerd would hang the terminal up when the pipe ends.
+// Sets up a container's stdio. Output goes through the output script to the sandbox files. A terminal also has an input
+// FIFO, which a wrapper script holds open because containerd would hang up the terminal on EOF.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
@@ -16,7 +16,7 @@ export interface ContainerStreamPlaces {
   readonly terminal: boolean;
 }
 
-/** Of what belongs to the terminal of a container. */
+/** The directory for a container's terminal files. */
 export function terminalFolder({ directory }: Pick<Session, "directory">, id: ContainerId): string {
   return join(directory, "terminals", id);
 }
@@ -38,7 +38,7 @@ export async function placesOf(session: Session, spec: ContainerSpec): Promise<C
   };
 }
 
-/** A terminal has one output: nobody would end the other one. */
+/** A terminal has a single output stream. The stderr descriptor is redirected, because it would never reach EOF. */
 function terminalScript(outputScript: string, { keyboard, shown }: TerminalFiles): string {
   return [
     "trap '' HUP PIPE TERM",

@@ -1,5 +1,5 @@
-// Containers in containerd, spoken to by its gRPC API. containerd and its shims keep them going while the agent is
-// away; an exit is noted on disk before the task is deleted, so it can be reported again after a restart.
+// The runtime that runs containers through containerd's gRPC API. Containers keep running while the agent is down. An
+// exit is persisted before the task is deleted, so that it can be reported again after a restart.
 import { join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
@@ -59,26 +59,29 @@ import { listenToTasks } from "./task-events.ts";
 export interface ContainerdRuntimeOptions {
   /** Absolute path of containerd's socket. */
   readonly address: string;
-  /** "tepui" when absent. Images must be in it. */
+  /** The containerd namespace, which must contain the images. Defaults to "tepui". */
   readonly namespace?: string;
-  /** When absent: overlayfs where it works, else native. */
+  /** Defaults to overlayfs if it works, otherwise native. */
   readonly snapshotter?: string;
-  /** Containerd's and Docker's usual places when absent. */
+  /** Defaults to the standard locations of containerd and Docker. */
   readonly registries?: RegistrySettings;
-  /** What the operator says of devices and filters; nothing when absent. */
+  /** The agent's device and seccomp settings. */
   readonly isolation?: Isolation;
-  /** Absolute path for bookkeeping; must survive restarts of the agent and belong to this agent alone. */
+  /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
   readonly tracer: Tracer;
   readonly clock: Clock;
 }
 
-/** Nothing is touched before `start`. */
+/** Has no side effects until `start`. */
 export function createContainerdRuntime(options: ContainerdRuntimeOptions): Runtime {
   return new ContainerdRuntime(options);
 }
 
-/** @returns what an earlier agent was launching when it died */
+/**
+ * Kills the shims of launches that were interrupted by an agent crash.
+ * @returns the IDs of those containers
+ */
 async function endUnborn({ books }: Session, clock: Clock): Promise<ReadonlySet<string>> {
   const ids = await books.list();
   const stages = await Promise.all(ids.map(async (id) => (await books.read(id))?.stage));
@@ -87,7 +90,7 @@ async function endUnborn({ books }: Session, clock: Clock): Promise<ReadonlySet<
   return unborn;
 }
 
-/** What is known of a container that was launched or recovered and not removed. */
+/** The state of a launched or recovered container, until it is removed. */
 interface Tracked {
   readonly pid: number;
   ended: boolean;
@@ -96,12 +99,12 @@ interface Tracked {
 
 interface Live {
   readonly session: Session;
-  /** Of an earlier agent. */
+  /** Containers whose launch was interrupted by an agent crash. */
   readonly unborn: ReadonlySet<string>;
   readonly handler: (exit: ContainerExit) => void;
   readonly containers: Map<ContainerId, Tracked>;
   readonly inside: InsideProcesses;
-  /** Exits of containers whose launch has not resolved yet. */
+  /** Buffers the exits of containers whose launch has not resolved yet. */
   readonly launching: Map<ContainerId, { exitStatus?: number }>;
   stopEvents(): void;
   keeper: ExitKeeper | undefined;
@@ -124,7 +127,10 @@ class ContainerdRuntime implements Runtime {
   async start(handler: (exit: ContainerExit) => void): Promise<void> {
     const { address, directory, tracer, clock, namespace = "tepui", snapshotter } = this.#options;
     if (process.platform !== "linux") {
-      throw new RuntimeFailure("unavailable", `containerd needs Linux, this is ${process.platform}`);
+      throw new RuntimeFailure(
+        "unavailable",
+        `containerd requires Linux, but the platform is ${process.platform}`,
+      );
     }
     const registries = this.#options.registries ?? { hostsFolder: DEFAULT_HOSTS_FOLDER, dockerConfig: null };
     const isolation = this.#options.isolation ?? {};
@@ -159,7 +165,8 @@ class ContainerdRuntime implements Runtime {
       onProcessExit: (id: string, exitStatus: number) => live.inside.onExit(id, exitStatus),
       onOutOfMemory: (id: string) => {
         const tracked = live.containers.get(asId<ContainerId>(id));
-        // Of a pod without memory all containers are told; whose process was killed, its own cgroup says.
+        // A pod's OOM event is sent for all its containers. Each container's own cgroup shows whether it was the
+        // victim.
         if (tracked !== undefined && !session.groups.has(id)) tracked.outOfMemory = true;
       },
       onGap: () => this.#reconcile(live, RECONCILE_FIRST_MS),
@@ -175,7 +182,7 @@ class ContainerdRuntime implements Runtime {
       if (spec.inside !== undefined) return await live.inside.launch(spec, spec.inside);
       const { books } = live.session;
       if (!(await books.create(spec.id))) {
-        throw new RuntimeFailure("launch-failed", `there is a container ${spec.id} already`);
+        throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
       }
       live.launching.set(spec.id, {});
       try {
@@ -183,7 +190,7 @@ class ContainerdRuntime implements Runtime {
         this.#track(live, spec.id, pid, live.launching.get(spec.id)?.exitStatus);
         return { id: spec.id, pid };
       } catch (error) {
-        // Containerd waits for a shim whose start was given up as much as for that of a dead agent.
+        // containerd keeps waiting for the shim of an abandoned launch, just as after an agent crash.
         if (isStatus(error, status.DEADLINE_EXCEEDED, status.UNAVAILABLE)) {
           await endShims(new Set([spec.id]), this.#options.clock);
         }
@@ -222,8 +229,8 @@ class ContainerdRuntime implements Runtime {
   }
 
   /**
-   * It ran, and containerd knows nothing of it any more: the machine or its shim went down, or it is a newer containerd, and who kept
-   * the exits while there was no agent may be about to write this one down.
+   * Handles a container that was running but is unknown to containerd. Either the host or the shim went down, or a
+   * newer containerd has removed the shim and the exit recorder may be about to persist the exit.
    */
   async #trackLost(live: Live, id: ContainerId, pid: number): Promise<ContainerStarted> {
     await pause(this.#options.clock, SHIMS_ASKED_MS);
@@ -231,7 +238,7 @@ class ContainerdRuntime implements Runtime {
     return book?.stage === "ended" ? this.#reportAgain(live, id, book) : this.#track(live, id, pid, "lost");
   }
 
-  /** Those who ask at the same time share one list: an agent that starts asks for all of its containers. */
+  /** Concurrent lookups share one List call, because a starting agent looks up all its containers. */
   async #findNow(live: Live, id: ContainerId): Promise<TaskProcess | undefined> {
     live.listing ??= listedTasks(live.session).finally(() => {
       live.listing = undefined;
@@ -239,7 +246,7 @@ class ContainerdRuntime implements Runtime {
     return (await live.listing).get(id) ?? (await findTask(live.session, id));
   }
 
-  /** An agent may have died right after it had the task started: that is given a moment to happen. */
+  /** Waits briefly for a task in state CREATED: the agent may have crashed right after it sent the Start request. */
   async #findBegun(live: Live, id: ContainerId, book: ContainerBook | undefined) {
     for (let waited = 0; ; waited += SETTLE_POLL_MS) {
       const task = waited === 0 ? await this.#findNow(live, id) : await findTask(live.session, id);
@@ -258,7 +265,7 @@ class ContainerdRuntime implements Runtime {
     });
   }
 
-  /** One after the other: of two orders for a container the last one counts. */
+  /** Updates are serialized, so that the last one for a container wins. */
   showGpus(spec: ContainerSpec, pid: number): Promise<void> {
     const turn = this.#lastShown.then(() =>
       this.#guarded(({ session }) =>
@@ -342,7 +349,7 @@ class ContainerdRuntime implements Runtime {
     await live.session.books.remove(id);
   }
 
-  /** @param exitStatus if it has ended already; "lost" if nobody saw how */
+  /** @param exitStatus set if the container has already exited; "lost" if its exit status is unknown */
   #track(
     live: Live,
     id: ContainerId,
@@ -350,7 +357,7 @@ class ContainerdRuntime implements Runtime {
     exitStatus: number | "lost" | undefined,
   ): ContainerStarted {
     live.containers.set(id, { pid, ended: false, outOfMemory: false });
-    // The caller is to know of the start before the handler hears of the end.
+    // Deferred, so that the caller sees the start before the handler gets the exit.
     if (exitStatus !== undefined) this.#options.clock.after(0, () => this.#onExit(live, id, exitStatus));
     return { id, pid };
   }
@@ -371,7 +378,9 @@ class ContainerdRuntime implements Runtime {
     });
   }
 
-  /** Notes the exit before the task, which holds it too, is deleted; reports it when all output is written. */
+  /**
+   * Persists the exit before deleting the task, which holds the only other copy. Reports it once all output is flushed.
+   */
   async #finish(live: Live, id: ContainerId, tracked: Tracked, exitStatus: number | "lost"): Promise<void> {
     const isUnseen = exitStatus === "lost" ? ({ isUnseen: true } as const) : {};
     const waitStatus = exitStatus === "lost" ? WAIT_STATUS_KILLED : waitStatusOfCode(exitStatus);
@@ -404,7 +413,7 @@ class ContainerdRuntime implements Runtime {
     live.reconciling = this.#options.clock.after(delayMs, () => this.#reconcile(live, next));
   }
 
-  /** Compares what is thought to run with containerd's tasks, for exits whose event was missed. */
+  /** Compares the tracked containers with containerd's tasks to detect missed exit events. */
   #reconcile(live: Live, nextMs: number): void {
     const running = [...live.containers].filter(([, tracked]) => !tracked.ended);
     const compare = async () => {
@@ -423,7 +432,9 @@ class ContainerdRuntime implements Runtime {
       .finally(() => this.#reconcileLater(live, nextMs));
   }
 
-  /** While containerd does not answer, ends are heard of from the shims: it may send them away as soon as it is back. */
+  /**
+   * Polls the shims for exits until containerd responds, because a restarted containerd may remove them immediately.
+   */
   async #unlessAway<Answer>(
     live: Live,
     running: readonly (readonly [ContainerId, Tracked])[],
@@ -452,10 +463,10 @@ class ContainerdRuntime implements Runtime {
     if (state?.status === "STOPPED") this.#onExit(live, id, state.exitStatus);
   }
 
-  /** Its exit is in the books if whoever deleted it was an agent. */
+  /** If an agent deleted the task, the exit is in the container's record. */
   async #onTaskGone(live: Live, id: ContainerId, tracked: Tracked): Promise<void> {
     const book = await live.session.books.read(id);
-    // Its event may have come meanwhile.
+    // The exit event may have arrived in the meantime.
     if (tracked.ended) return;
     if (book?.stage === "ended") this.#reportAgain(live, id, book);
     else this.#onExit(live, id, "lost");

@@ -1,4 +1,4 @@
-// One container in containerd, from snapshot to running task, and all of it away again.
+// The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 import { access, appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
@@ -44,10 +44,13 @@ const AGENT_LABEL = "tepui.agent";
 const HOST_FILES = ["/etc/resolv.conf", "/etc/hosts"];
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
-/** Creates and starts it. @returns its process id on the host */
+/**
+ * Creates and starts the container.
+ * @returns its PID on the host
+ */
 export async function startContainer(session: Session, spec: ContainerSpec, aside: Aside): Promise<number> {
   if (spec.image === undefined) {
-    throw new RuntimeFailure("launch-failed", "the containerd runtime needs an image for a task");
+    throw new RuntimeFailure("launch-failed", "the containerd runtime requires a task to have an image");
   }
   const { group } = spec;
   if (group !== undefined) session.groups.set(spec.id, group);
@@ -55,7 +58,7 @@ export async function startContainer(session: Session, spec: ContainerSpec, asid
     spec.image,
     spec.pullAlways === true ? "always" : "if-missing",
     aside,
-    // It may not keep the task from starting, if the disk is full.
+    // A full disk must not fail the launch here.
     (line) => void appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined),
     spec.imageLogins,
   );
@@ -113,7 +116,7 @@ async function createRecord(
   await session.connection.call(createContainer, { container });
 }
 
-/** The container's task, undefined if there is none. */
+/** Returns the container's task, or undefined if it has none. */
 export async function findTask(session: Session, id: string): Promise<TaskProcess | undefined> {
   try {
     return (await session.connection.call(getTask, { containerId: id })).process ?? undefined;
@@ -123,7 +126,10 @@ export async function findTask(session: Session, id: string): Promise<TaskProces
   }
 }
 
-/** The tasks of the namespace; none of them where they are too many for one message: then each has to be asked for. */
+/**
+ * Lists the namespace's tasks. Returns an empty map if they exceed the message size limit; callers then get each task
+ * separately.
+ */
 export async function listedTasks(session: Session): Promise<ReadonlyMap<string, TaskProcess>> {
   try {
     const { tasks } = await session.connection.call(listTasks, {});
@@ -135,9 +141,9 @@ export async function listedTasks(session: Session): Promise<ReadonlyMap<string,
 }
 
 /**
- * Sends the signal to every process of the container; no error if it has ended. It is sent from here: containerd would start runc for
- * it, which from 1.2 on signals the first process only. With that one the others end, by the kernel or, where they share the process
- * ids of others, by the shim.
+ * Signals every process of the container; a no-op if it has exited. The agent sends the signal itself, because
+ * containerd would run runc, which since 1.2 signals only the init process. When that exits, the kernel kills the other
+ * processes, or the shim does if the PID namespace is shared.
  */
 export async function signalContainer(
   session: Session,
@@ -153,7 +159,7 @@ export async function signalContainer(
   await ignoreNotFound(session.connection.call(killTask, request));
 }
 
-/** Whether the kernel has killed a process of it for want of memory. True only before its task is deleted. */
+/** Whether the container had an OOM kill. Must be called before its task is deleted. */
 export async function ranOutOfMemory(session: Session, id: string): Promise<boolean> {
   const { memory } = session.cgroups;
   return (
@@ -161,12 +167,12 @@ export async function ranOutOfMemory(session: Session, id: string): Promise<bool
   );
 }
 
-/** Lets go of an ended task: returns when all of its output has been written. */
+/** Deletes a stopped task. Resolves when all its output has been written. */
 export async function deleteEndedTask(session: Session, id: string): Promise<void> {
   await ignoreNotFound(session.connection.call(deleteTask, { containerId: id }));
 }
 
-/** Ends the container if it runs and removes task, record, snapshot and cgroup. */
+/** Kills the container if it is running, and removes its task, container object, snapshot and cgroup. */
 export async function removeContainer(session: Session, id: ContainerId, clock: Clock): Promise<void> {
   const { connection, snapshotter, cgroups } = session;
   await endTask(session, id, clock);
@@ -181,7 +187,10 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
   session.groups.delete(id);
 }
 
-/** A task that has not quite ended cannot be deleted: containerd or its shim says so, with a code of its own each. */
+/**
+ * Retries until the task has stopped. Before that, containerd rejects the deletion with FAILED_PRECONDITION, or the
+ * shim with UNKNOWN.
+ */
 async function endTask(session: Session, id: string, clock: Clock): Promise<void> {
   const notYet = (error: unknown): void => {
     if (!isStatus(error, status.FAILED_PRECONDITION, status.UNKNOWN)) throw error;
@@ -197,7 +206,7 @@ async function endTask(session: Session, id: string, clock: Clock): Promise<void
   }
 }
 
-/** Ids of this agent's containers in the namespace. As a stream: one message would hold only so many. */
+/** Lists the IDs of this agent's containers. Uses the streaming call to avoid the message size limit. */
 export async function listOwn(session: Session): Promise<readonly string[]> {
   const filters = [`labels."${AGENT_LABEL}"==${session.agentKey}`];
   const ids: string[] = [];

@@ -1,5 +1,5 @@
-// A containerd of our own, for machines where none runs and for tests: own root, state and socket below one folder.
-// Its containers outlive it, as with any containerd; who stops it removes them before.
+// Runs a private containerd, for tests and for hosts without one. Its root, state and socket are in one directory.
+// Containers outlive the daemon, so remove them before stopping it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, open, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -12,29 +12,29 @@ import { findProgram } from "../programs.ts";
 import { connect, unavailable } from "./connection.ts";
 import { getVersion } from "./methods.ts";
 
-/** Names the daemon by process id and start time. */
+/** Identifies the daemon by PID and start time. */
 const PID_FILE = "containerd.pid.json";
 
 export interface ContainerdDaemon {
   /** Absolute path of its socket. */
   readonly address: string;
   readonly pid: number;
-  /** Ends the daemon, not its containers. */
+  /** Stops the daemon but not its containers. */
   stop(): Promise<void>;
-  /** Ends it as a crash would. */
+  /** Sends SIGKILL, which simulates a crash. */
   kill(): Promise<void>;
 }
 
 export interface DaemonOptions {
-  /** Absolute path, short enough for a socket in it (about 90 characters). */
+  /** Absolute path, short enough for a Unix socket inside it (about 90 characters). */
   readonly directory: string;
   readonly tracer: Tracer;
   readonly clock: Clock;
 }
 
 /**
- * Resolves when it answers. A daemon that an earlier call left running in the folder is taken over. Rejects with a
- * RuntimeFailure "unavailable"; the daemon's log is `containerd.log` in the folder.
+ * Resolves when containerd responds. Reuses a daemon that is already running in the directory. Rejects with a
+ * RuntimeFailure "unavailable"; the daemon logs to `containerd.log` in the directory.
  */
 export async function startContainerd({
   directory,
@@ -72,7 +72,7 @@ async function launchDaemon(folder: string, address: string): Promise<ProcessIde
   const child = await spawnDaemon(program, folder);
   const stat = await readStat(child.pid ?? 0);
   if (stat === undefined)
-    throw unavailable(address, "it ended at once, see containerd.log beside the socket");
+    throw unavailable(address, "it exited during startup, see containerd.log next to the socket");
   const identity = { pid: stat.pid, startTicks: stat.startTicks };
   await writeFile(join(folder, PID_FILE), JSON.stringify(identity));
   return identity;
@@ -106,7 +106,7 @@ async function spawnDaemon(program: string, folder: string): Promise<ChildProces
       detached: true,
       stdio: ["ignore", log.fd, log.fd],
     });
-    // A failure to start shows as a missing process id.
+    // The caller detects a spawn failure by the missing PID.
     child.on("error", () => undefined);
     child.unref();
     return child;
@@ -120,7 +120,8 @@ async function answering(daemon: ProcessIdentity, address: string, clock: Clock)
   let waiting = true;
   const died = async () => {
     while (waiting && (await isAlive(daemon))) await pause(clock, DAEMON_POLL_MS);
-    if (waiting) throw unavailable(address, "it ended at once, see containerd.log beside the socket");
+    if (waiting)
+      throw unavailable(address, "it exited during startup, see containerd.log next to the socket");
   };
   try {
     const answer = connection.call(getVersion, {}, { timeoutMs: DAEMON_START_TIMEOUT_MS });

@@ -1,4 +1,4 @@
-// Devices of this machine as an OCI runtime configuration names them.
+// Describes host devices in the format of the OCI runtime spec.
 import type { BigIntStats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { RuntimeFailure } from "../../runtime.ts";
 import type { DeviceWish } from "../../wishes/types.ts";
 
 export interface OciDevice {
-  /** In the container. */
+  /** The path in the container. */
   readonly path: string;
   readonly type: "b" | "c";
   readonly major: number;
@@ -14,23 +14,26 @@ export interface OciDevice {
   readonly fileMode: number;
   readonly uid: number;
   readonly gid: number;
-  /** Of `rwm`. */
+  /** A subset of `rwm`. */
   readonly access: string;
 }
 
-/** A device, or all below a folder of devices. @throws RuntimeFailure that names what is not there */
+/**
+ * Returns the device at `source`, or all devices under it if it is a directory.
+ * @throws RuntimeFailure if it is missing or not a device
+ */
 export async function devicesAt({ source, target, access }: DeviceWish): Promise<readonly OciDevice[]> {
   const found = await stat(source, { bigint: true }).catch(() => undefined);
   if (found === undefined) {
-    throw new RuntimeFailure("launch-failed", `there is no device ${source} on this agent`);
+    throw new RuntimeFailure("launch-failed", `the device ${source} does not exist on this agent`);
   }
   if (found.isDirectory()) return await devicesBelow(source, target, access);
   const device = deviceOf(found, target, access);
-  if (device === undefined) throw new RuntimeFailure("launch-failed", `${source} is no device`);
+  if (device === undefined) throw new RuntimeFailure("launch-failed", `${source} is not a device`);
   return [device];
 }
 
-/** Folders of /dev that a container has of its own. */
+/** Directories in /dev that are private to each container. */
 const OWN_FOLDERS: ReadonlySet<string> = new Set(["/dev/pts", "/dev/shm", "/dev/mqueue", "/dev/fd"]);
 
 async function devicesBelow(folder: string, target: string, access: string): Promise<readonly OciDevice[]> {
@@ -49,7 +52,7 @@ async function devicesBelow(folder: string, target: string, access: string): Pro
   return found.flat();
 }
 
-/** Every device of the machine but those that a container has of its own. */
+/** All host devices except those that are private to each container. */
 export async function allDevices(): Promise<readonly OciDevice[]> {
   const devices = await devicesBelow("/dev", "/dev", "rwm");
   return devices.filter(({ path }) => path !== "/dev/console" && path !== "/dev/ptmx");
@@ -63,7 +66,7 @@ function deviceOf(stats: BigIntStats, path: string, access: string): OciDevice |
   return { path, type, major, minor, fileMode: Number(stats.mode & 0o777n), ...owner, access };
 }
 
-/** As Linux packs them into one number (makedev(3)). */
+/** Decodes a dev_t. See makedev(3). */
 export function deviceNumbers(packed: bigint): { readonly major: number; readonly minor: number } {
   return {
     major: Number(((packed >> 8n) & 0xfffn) | ((packed >> 32n) & ~0xfffn)),

@@ -1,24 +1,31 @@
-// Keeps the exit codes of containers that end while their agent is away: containerd from 1.7 on sends the shims of ended
-// containers away when it is started, with all that they knew. A small shell waits for the end of the agent, which closes its
-// input, and becomes the program that asks the shims until there is an agent again. A line tells it that it is not needed.
+// Records the exit codes of containers that exit while the agent is down. Since 1.7, containerd removes the shims of
+// stopped containers when it starts, which loses their exit status. A small shell waits for EOF on its stdin, which
+// means that the agent has exited, and then execs a program that polls the shims until an agent is back. If the shell
+// reads a line instead, it exits.
 import { spawn } from "node:child_process";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type ProcessIdentity, readStat } from "../proc.ts";
 
-/** Absolute, also in a packed installation. */
+/** Absolute, also in a packaged installation. */
 const PROGRAM = new URL("./keep-exits.ts", import.meta.url);
 const SCRIPT = 'read -r _ && exit; exec "$@"';
-/** In the folder of the books: the process that hears of ends itself. */
+/** The file in the state directory that identifies the agent process currently watching for exits. */
 export const AGENT_FILE = "agent";
 
 export interface ExitKeeper {
-  /** The agent hears of ends no longer. @param isNeeded something runs on */
+  /**
+   * Call when the agent stops watching for exits.
+   * @param isNeeded whether any container is still running
+   */
   takeOver(isNeeded: boolean): Promise<void>;
 }
 
-/** To be called when the agent hears of ends: any earlier keeper ends. @param directory absolute path of the books */
+/**
+ * Call once the agent is watching for exits. Any previous recorder then exits.
+ * @param directory absolute path of the state directory
+ */
 export async function startExitKeeper(directory: string): Promise<ExitKeeper> {
   const path = join(directory, AGENT_FILE);
   const stat = await readStat(process.pid);

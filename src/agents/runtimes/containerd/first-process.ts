@@ -1,9 +1,9 @@
-// The small process 1 of containers that wish one: it hands signals on and collects what others leave behind.
+// Adds an init process (PID 1) that forwards signals and reaps zombies to containers that request one.
 import { access } from "node:fs/promises";
 import { RuntimeFailure } from "../../runtime.ts";
 import type { OciMount } from "./mounts.ts";
 
-/** Programs that need nothing of the image, as Debian and docker install them. */
+/** Statically linked init binaries, at the paths used by Debian and Docker. */
 const PROGRAMS = [
   "/usr/bin/tini-static",
   "/usr/bin/docker-init",
@@ -15,7 +15,7 @@ const PROGRAMS = [
 
 const PLACE = "/sbin/docker-init";
 
-/** @throws RuntimeFailure if this machine has no such program */
+/** @throws RuntimeFailure if the host has no init binary */
 export async function withFirstProcess(
   argv: readonly string[],
 ): Promise<{ readonly argv: readonly string[]; readonly mounts: readonly OciMount[] }> {
@@ -28,6 +28,6 @@ export async function withFirstProcess(
     const mount = { destination: PLACE, type: "bind", source, options: ["rbind", "ro"] };
     return { argv: [PLACE, "--", ...argv], mounts: [mount] };
   }
-  const text = 'a container with "init" needs a program for it on the agent: apt-get install tini';
+  const text = 'the "init" option requires an init binary on the agent: apt-get install tini';
   throw new RuntimeFailure("launch-failed", text);
 }

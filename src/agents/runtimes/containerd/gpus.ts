@@ -1,5 +1,6 @@
-// GPUs that an executor's container gets and gives back while it runs, as its tasks do. From its start on it may use all that it can
-// get; which of them it sees is told by the files in its /dev, and it cannot make such files itself.
+// Adds and removes the GPUs of a running executor container as its tasks start and finish. The device cgroup allows all
+// candidate GPUs from the start. Access is controlled by the device nodes in the container's /dev, which the container
+// cannot create itself.
 import { execFile } from "node:child_process";
 import { chown, readdir, unlink } from "node:fs/promises";
 import { basename, dirname } from "node:path";
@@ -16,7 +17,10 @@ import { deviceWishes } from "./isolation.ts";
 const run = promisify(execFile);
 const MKNOD = "CAP_MKNOD";
 
-/** Devices that a container may use and does not see yet. @param folders of files of the Container Device Interface */
+/**
+ * Devices that the cgroup allows but that have no node in the container yet.
+ * @param dirs CDI spec directories
+ */
 export async function hiddenGpus(
   { gpus }: ContainerSpec,
   folders: readonly string[],
@@ -38,11 +42,14 @@ export function withoutMknod(linux: LinuxWishes): LinuxWishes {
   return { ...linux, capabilities };
 }
 
-/** @param pid of the container's first process */
+/** @param pid the PID of the container's init process */
 export async function showGpus(spec: ContainerSpec, pid: number, folders: readonly string[]): Promise<void> {
   const { gpus } = spec;
   if (gpus?.possible === undefined) {
-    throw new RuntimeFailure("launch-failed", "the executor was begun without GPUs that it can get later");
+    throw new RuntimeFailure(
+      "launch-failed",
+      "cannot add GPUs to an executor that was started without support for them",
+    );
   }
   checkGpus(spec);
   const seen = await pathsOf(gpus.devices, folders);
@@ -58,7 +65,7 @@ async function nodesOf(edits: readonly ContainerEdits[]): Promise<readonly OciDe
   return (await Promise.all(deviceWishes(edits).map(devicesAt))).flat();
 }
 
-/** The container's own programs may have left links there: none is followed. */
+/** Does not follow symlinks, which the container could have created. */
 async function show(pid: number, device: OciDevice, isSeen: boolean): Promise<void> {
   const { path, type, major, minor, fileMode, uid, gid } = device;
   const parts = dirname(path).split("/").filter(Boolean);

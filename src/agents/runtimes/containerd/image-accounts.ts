@@ -1,5 +1,5 @@
-// Resolves a user by the account files of an image: reads them out of the folders that a snapshot's mounts name, so
-// nothing has to be mounted for it.
+// Resolves a user from an image's /etc/passwd and /etc/group. Reads the snapshot's layer directories directly, so
+// nothing has to be mounted.
 import { type FileHandle, lstat, open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { RuntimeFailure } from "../../runtime.ts";
@@ -7,7 +7,10 @@ import { type Account, findAccount } from "../accounts.ts";
 import { MAX_ACCOUNT_FILE_BYTES } from "../limits.ts";
 import type { Mount } from "./methods.ts";
 
-/** Rejects with a RuntimeFailure "unknown-user". @param user empty: root */
+/**
+ * Rejects with a RuntimeFailure "unknown-user".
+ * @param user empty for root
+ */
 export async function resolveUser(user: string, image: string, mounts: readonly Mount[]): Promise<Account> {
   if (user === "" || user === "root") return { uid: 0, gid: 0, groups: [0] };
   const layers = layersOf(mounts);
@@ -15,10 +18,10 @@ export async function resolveUser(user: string, image: string, mounts: readonly 
   const account = findAccount(user, passwd, group);
   if (account !== undefined) return account;
   const reason = `the image ${image} has no user "${user}" in /etc/passwd`;
-  throw new RuntimeFailure("unknown-user", `${reason}; give a numeric id or a user that it has`);
+  throw new RuntimeFailure("unknown-user", `${reason}; use a numeric UID or a user that exists in the image`);
 }
 
-/** Folders of a snapshot, topmost first: those of an overlay, or the one that is bound. */
+/** A snapshot's directories, topmost first: the overlay layers, or the source of a bind mount. */
 export function layersOf(mounts: readonly Mount[]): readonly string[] {
   return mounts.flatMap((mount) => {
     if (mount.type !== "overlay") return [mount.source];
@@ -29,12 +32,12 @@ export function layersOf(mounts: readonly Mount[]): readonly string[] {
   });
 }
 
-/** The file as the topmost layer has it that has it at all; a whiteout there means that it was deleted. */
+/** Reads the file from the topmost layer that has it. A whiteout means that it was deleted. */
 async function readTop(layers: readonly string[], path: string): Promise<string> {
   for (const layer of layers) {
     const found = await lstat(join(layer, path)).catch(() => undefined);
     if (found === undefined) continue;
-    // A link could lead out of the image.
+    // A symlink could point outside the image.
     return found.isFile() && found.size <= MAX_ACCOUNT_FILE_BYTES
       ? await readFile(join(layer, path), "latin1")
       : "";

@@ -1,8 +1,8 @@
-// The command of a container whose image begins it.
+// Combines a task's command with the image's Entrypoint and Cmd.
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import type { ReadyImage } from "./images/image-store.ts";
 
-/** @throws RuntimeFailure if neither task nor image says what to run */
+/** @throws RuntimeFailure if neither the task nor the image specifies a command */
 export function argvOf({ argv, imageCommand }: ContainerSpec, image: ReadyImage): readonly string[] {
   if (imageCommand === undefined) return argv;
   const { entrypoint, command } = image.settings;
@@ -10,7 +10,7 @@ export function argvOf({ argv, imageCommand }: ContainerSpec, image: ReadyImage)
   if ((words[0] ?? "") !== "") return words;
   throw new RuntimeFailure(
     "command-not-found",
-    `neither the task nor the image ${image.name} says what to run`,
+    `neither the task nor the image ${image.name} specifies a command`,
   );
 }
 

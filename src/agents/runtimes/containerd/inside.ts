@@ -1,5 +1,5 @@
-// Processes that run inside a container beside its first one, by containerd's Exec: sessions of people, and checks. They end with
-// the container, and with the agent: nobody else holds their streams.
+// Runs additional processes in a container through containerd's Exec: interactive sessions and checks. They stop with
+// the container, and also with the agent, which holds their streams.
 import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
@@ -38,22 +38,22 @@ interface Running {
   readonly containerId: ContainerId;
   readonly hasPipes: boolean;
   isStarted: boolean;
-  /** containerd knows it no more. */
+  /** Whether the process has been deleted from containerd. */
   isDeleted: boolean;
   exitStatus?: number;
 }
 
 interface Around {
   readonly first: Promise<FirstProcess>;
-  /** By name. */
+  /** By user name. */
   readonly users: Map<string, Promise<object>>;
 }
 
 export interface InsideOptions {
   readonly session: Session;
-  /** Absolute path, for named pipes. */
+  /** Absolute path of the directory for FIFOs. */
   readonly folder: string;
-  /** Absolute path, for what is to be ended by the next agent if this one dies. */
+  /** Absolute path of the directory that records running processes, so that they can be killed after an agent crash. */
   readonly notes: string;
   readonly clock: Clock;
   readonly tracer: Tracer;
@@ -64,7 +64,7 @@ export class InsideProcesses {
   readonly #options: InsideOptions;
   readonly #running = new Map<string, Running>();
   readonly #streams: KeptStreams;
-  /** What a process in a container is made of, by that container: checks ask for it again and again. */
+  /** Caches each container's process template, because checks exec repeatedly. */
   readonly #around = new Map<ContainerId, Around>();
 
   constructor(options: InsideOptions) {
@@ -72,7 +72,7 @@ export class InsideProcesses {
     this.#streams = new KeptStreams(options.clock);
   }
 
-  /** Ends what an earlier agent has left. */
+  /** Kills the processes left over from before an agent restart. */
   async start(): Promise<void> {
     const { notes, tracer } = this.#options;
     await mkdir(notes, { recursive: true, mode: 0o700 });
@@ -113,7 +113,7 @@ export class InsideProcesses {
       await connection.call(execProcess, { ...named, ...pipes, terminal: terminal !== null, spec: value });
       const { pid } = await connection.call(startProcess, named);
       running.isStarted = true;
-      // The caller is to know of the start before it hears of the end.
+      // Deferred, so that the caller sees the start before the exit.
       const { exitStatus } = running;
       if (exitStatus !== undefined) this.#options.clock.after(0, () => this.onExit(id, exitStatus));
       return { id, pid };
@@ -123,14 +123,14 @@ export class InsideProcesses {
     }
   }
 
-  /** As containerd's events say it; also of processes that are not ours. */
+  /** Handles an exit event from containerd. Ignores unknown processes. */
   onExit(id: string, exitStatus: number): void {
     const running = this.#running.get(id);
     if (running === undefined) return;
     running.exitStatus = exitStatus;
     if (!running.isStarted) return;
     const waitStatus = waitStatusOfCode(exitStatus);
-    // Returns when its output has been written.
+    // The deletion completes when all output has been written.
     this.#delete(running.containerId, id)
       .then(() => {
         running.isDeleted = true;
@@ -154,14 +154,14 @@ export class InsideProcesses {
     await unlink(join(this.#options.notes, id)).catch(() => undefined);
   }
 
-  /** The container is gone. */
+  /** Drops the cached template of a removed container. */
   forget(containerId: ContainerId): void {
     this.#around.delete(containerId);
   }
 
-  /** One that an earlier process of the agent has started, too. */
+  /** Kills and deletes a process, which may have been started before an agent restart. */
   async end(id: ContainerId, containerId: ContainerId): Promise<void> {
-    // One that never began, or has ended, is no failure.
+    // The process may never have started or may already have exited.
     await this.#kill(containerId, id, "SIGKILL").catch(() => undefined);
     await this.#delete(containerId, id).catch(() => undefined);
   }
@@ -211,7 +211,7 @@ export class InsideProcesses {
   async #findFirst(id: ContainerId): Promise<FirstProcess> {
     const { container } = await this.#options.session.connection.call(getContainer, { id });
     const first = readProcess(container?.spec.value);
-    if (first === undefined) throw new RuntimeFailure("launch-failed", `there is no container ${id}`);
+    if (first === undefined) throw new RuntimeFailure("launch-failed", `container ${id} does not exist`);
     return first;
   }
 
@@ -222,7 +222,7 @@ export class InsideProcesses {
     return { uid, gid, additionalGids: groups };
   }
 
-  /** As the container's first one is, but for what is asked. */
+  /** The OCI process spec: a copy of the init process's, with the requested overrides. */
   async #processOf(spec: ContainerSpec, containerId: ContainerId): Promise<object> {
     const { first: finding, users } = this.#aroundOf(containerId);
     const first = await finding;

@@ -1,4 +1,4 @@
-// What the operator of an agent says about devices and filters of its containers, and how a wish meets it.
+// Combines the agent's device and seccomp settings with a container's Linux options.
 import { readFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { join } from "node:path";
@@ -11,17 +11,17 @@ import { commonFilter, type SeccompFilter } from "./seccomp.ts";
 import { filterOfProfile } from "./seccomp-profile.ts";
 
 export interface Isolation {
-  /** Folder of seccomp profiles in docker's form; each is named by its file. */
+  /** Directory of seccomp profiles in Docker's format. The file name is the profile name. */
   readonly seccompFolder?: string;
-  /** Of containers that wish none; the common filter when absent. */
+  /** The profile for containers that do not select one. Defaults to the built-in filter. */
   readonly seccompProfile?: string;
-  /** Devices that every container has. */
+  /** Devices added to every container. */
   readonly allowedDevices?: readonly DeviceWish[];
-  /** Folders of files of the Container Device Interface; the usual ones when absent. */
+  /** CDI spec directories. Defaults to DEFAULT_CDI_DIRS. */
   readonly cdiFolders?: readonly string[];
 }
 
-/** @throws RuntimeFailure that names what is not there */
+/** @throws RuntimeFailure if a device does not exist */
 export async function devicesOf(
   isolation: Isolation,
   linux: LinuxWishes,
@@ -30,7 +30,7 @@ export async function devicesOf(
   const wished = [...(isolation.allowedDevices ?? []), ...(linux.devices ?? []), ...deviceWishes(edits)];
   const found = (await Promise.all(wished.map(devicesAt))).flat();
   const all = linux.privileged === true ? await allDevices() : [];
-  // The last word on a path counts.
+  // For duplicate paths, the last entry wins.
   return [...new Map([...all, ...found].map((device) => [device.path, device])).values()];
 }
 
@@ -43,7 +43,10 @@ export function deviceWishes(edits: readonly ContainerEdits[]): readonly DeviceW
   }));
 }
 
-/** Undefined for none. @throws RuntimeFailure that says what is wrong with a profile */
+/**
+ * Returns undefined for an unconfined container.
+ * @throws RuntimeFailure if the profile is missing or invalid
+ */
 export async function filterFor(
   { seccompFolder, seccompProfile }: Isolation,
   linux: LinuxWishes,
@@ -53,7 +56,7 @@ export async function filterFor(
   const capabilities = capabilitiesOf(linux);
   if (wish === undefined) return commonFilter(capabilities, arch());
   if (seccompFolder === undefined || !/^[\w][\w.-]*$/.test(wish)) {
-    const why = seccompFolder === undefined ? ": it has no --seccomp-config-dir" : "";
+    const why = seccompFolder === undefined ? ": --seccomp-config-dir is not set" : "";
     throw new RuntimeFailure("launch-failed", `this agent has no seccomp profile "${wish}"${why}`);
   }
   try {
@@ -68,7 +71,7 @@ export async function filterFor(
   }
 }
 
-/** Kernels without filters say nothing of them. */
+/** Kernels without seccomp omit these fields from /proc/self/status. */
 async function canFilter(): Promise<boolean> {
   return /^Seccomp_filters:|^Seccomp:/m.test(await readFile("/proc/self/status", "latin1"));
 }

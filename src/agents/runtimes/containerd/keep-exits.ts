@@ -1,5 +1,5 @@
-// A program of its own, run while there is no agent: writes down how containers end, as their shims say it. It ends when an agent is
-// there again, or when nothing runs any more. Its argument is the folder of the books.
+// A standalone program that runs while the agent is down. It polls the shims and persists container exits, until an
+// agent is back or no container is running. Its argument is the runtime's state directory.
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,13 +18,13 @@ import { askShim, runningShims } from "./shim.ts";
 type RunningBook = Extract<ContainerBook, { readonly stage: "running" }>;
 
 const [directory = ""] = process.argv.slice(2);
-// The agent has left the cluster, and its folder is gone.
+// The agent has left the cluster and removed its directory.
 if (!existsSync(directory)) process.exit();
 const codec = createCodec();
 const books = await openBookkeeping(directory);
 const memory = await memoryHierarchy();
 const shims = await runningShims();
-/** What ran when the agent went. */
+/** The containers that were running when the agent exited. */
 const running = new Map<ContainerId, RunningBook>();
 
 async function isAgentThere(): Promise<boolean> {
@@ -32,7 +32,7 @@ async function isAgentThere(): Promise<boolean> {
   return text !== undefined && (await isAlive(JSON.parse(text) as ProcessIdentity));
 }
 
-/** One whose shim says nothing is lost: it was killed as well. */
+/** If the shim does not respond, it was killed too and the exit status is lost. */
 async function note(id: ContainerId, { pid, group }: RunningBook): Promise<void> {
   const shim = shims.get(id);
   const state = shim === undefined ? undefined : await askShim(codec, shim, id);
@@ -50,7 +50,8 @@ for (const id of await books.list()) {
   if (book?.stage === "running") running.set(id, book);
 }
 for (let round = 0; running.size > 0 && !(await isAgentThere()); round++) {
-  // One in turn is asked though its process id is taken: by another process, perhaps. All at once would wake a shim for each.
+  // A PID may have been reused, so each round also polls one container whose PID still exists. Polling all would wake
+  // every shim.
   const turn = round % running.size;
   const asked = [...running].filter(([, { pid }], index) => index === turn || !isTaken(pid));
   await Promise.all(asked.map(([id, book]) => note(id, book)));

@@ -1,5 +1,5 @@
-// The calls of containerd's API with the types of their messages. In a request, a field left out has its zero value; in an
-// answer, a message left out is null.
+// The methods of containerd's API and their message types. An omitted request field has its zero value; an omitted
+// message in a response is null.
 
 export interface Any {
   readonly typeUrl: string;
@@ -34,7 +34,7 @@ export interface ContainerRecord {
 export type TaskStatus = "UNKNOWN" | "CREATED" | "RUNNING" | "STOPPED" | "PAUSED" | "PAUSING";
 
 export interface TaskProcess {
-  /** The container's id. (The field for that is empty in containerd's answers.) */
+  /** The container ID. containerd leaves the container_id field empty in responses. */
   readonly id: string;
   readonly pid: number;
   readonly status: TaskStatus;
@@ -64,19 +64,19 @@ export interface Envelope {
 
 export interface TaskExit {
   readonly containerId: string;
-  /** Equal to the container's id for its first process. */
+  /** Equals the container ID for the init process. */
   readonly id: string;
   readonly exitStatus: number;
 }
 
 type Empty = Readonly<Record<string, never>>;
 
-/** A call: its path on the wire and the names of its messages in the protocol. */
+/** A gRPC method: its path and the names of its protobuf messages. */
 export interface Method<Request, Response> {
   readonly path: string;
   readonly request: string;
   readonly response: string;
-  /** Never there: ties the types of the messages to the value. */
+  /** Phantom field that carries the message types. Never set. */
   readonly types?: (request: Request) => Response;
 }
 
@@ -125,7 +125,7 @@ export const getContainer = method<{ readonly id: string }, { readonly container
 export interface ListedContainer {
   readonly container: { readonly id: string; readonly image: string } | null;
 }
-/** The answer is a stream of one container each. */
+/** Server streaming, one container per message. */
 export const streamContainers = method<{ readonly filters: readonly string[] }, ListedContainer>(
   containers,
   "ListStream",
@@ -182,11 +182,11 @@ export const listTasks = method<Empty, { readonly tasks: readonly TaskProcess[] 
 );
 
 interface OfProcess extends OfContainer {
-  /** Of a process beside the container's first one. */
+  /** Identifies an exec process. */
   readonly execId: string;
 }
 interface ExecProcess extends OfProcess {
-  /** Paths of named pipes; empty for none. */
+  /** FIFO paths; empty if unused. */
   readonly stdin: string;
   readonly stdout: string;
   readonly stderr: string;
@@ -241,7 +241,7 @@ export const listImages = method<
   { readonly filters: readonly string[] },
   { readonly images: readonly ImageRecord[] }
 >(images, "List", "ListImagesRequest", "ListImagesResponse");
-/** With `sync` it is answered when what the image had is freed. */
+/** With `sync`, responds after garbage collection has freed the image's resources. */
 export const deleteImage = method<{ readonly name: string; readonly sync: boolean }, Empty>(
   images,
   "Delete",
@@ -281,12 +281,12 @@ export const updateContent = method<UpdateContent, object>(
   "UpdateContentRequest",
   "UpdateContentResponse",
 );
-/** The answer is a stream. */
+/** Server streaming. */
 export const readContent = method<
   { readonly digest: string; readonly offset: number; readonly size: number },
   { readonly data: Uint8Array }
 >(content, "Read", "ReadContentRequest", "ReadContentResponse");
-/** Both ways a stream; an answer for each request. */
+/** Bidirectional streaming, one response per request. */
 export const writeContent = method<WriteContent, { readonly offset: number }>(
   content,
   "Write",
@@ -339,7 +339,7 @@ export const removeSnapshot = method<SnapshotKey, Empty>(
   "RemoveSnapshotRequest",
   "Empty",
 );
-/** Bytes of what was changed in it. */
+/** The size of the snapshot's own changes, in bytes. */
 export const snapshotUsage = method<SnapshotKey, { readonly size: number }>(
   snapshots,
   "Usage",
@@ -381,7 +381,7 @@ export const addLeasedResource = method<AddResource, Empty>(
   "Empty",
 );
 
-/** The answer is a stream without end. */
+/** Server streaming; the stream never completes. */
 export const subscribe = method<{ readonly filters: readonly string[] }, Envelope>(
   "events.v1.Events",
   "Subscribe",

@@ -1,5 +1,5 @@
-// What a container sees beside its root: mounts of an OCI runtime configuration. What has to be made for them lies in a
-// folder of the container's own, and goes with it.
+// Converts a container's volumes to OCI mounts. Files created for them are in a per-container directory that is removed
+// with the container.
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pushAll } from "../../../kernel/lists.ts";
@@ -18,7 +18,7 @@ export interface OciMount {
   readonly options: readonly string[];
 }
 
-/** @throws RuntimeFailure that names what cannot be mounted */
+/** @throws RuntimeFailure if a volume cannot be mounted */
 export async function prepareMounts(
   session: Session,
   spec: ContainerSpec,
@@ -76,7 +76,7 @@ async function ofHost({ source, readOnly, isMade, propagation }: HostMount): Pro
   return bind(source, readOnly, propagation);
 }
 
-/** Of a file. */
+/** mkdir fails with EEXIST if the source is a file. */
 function ignoreExisting(error: NodeJS.ErrnoException): void {
   if (error.code !== "EEXIST") throw error;
 }
@@ -86,13 +86,13 @@ function bind(source: string, readOnly: boolean, propagation?: HostMount["propag
   return { type: "bind", source, options };
 }
 
-/** No link in it is followed; that nobody has put one there since is looked at before the command starts. */
+/** Does not follow symlinks. `checkSandboxMounts` verifies the path again before the command starts. */
 async function ofSandbox(mount: SandboxMount, account: Account): Promise<Prepared> {
   await (await openMount(mount, account)).close();
   return bind(join(mount.sandbox, mount.path), mount.readOnly);
 }
 
-/** Readable for the container's user and for nobody else; the folder above is the agent's alone. */
+/** Only the container's user can read the file, and only the agent can access its directory. */
 async function ofSecret(
   session: Session,
   { id }: ContainerSpec,
@@ -119,7 +119,7 @@ async function ofImage(
 ): Promise<readonly Prepared[]> {
   const image = await session.images.ensure(name, "if-missing", (work) => work(), undefined, logins);
   const key = `${id}.${index}`;
-  // Noted first: what is noted is removed.
+  // Write the marker first, because cleanup finds snapshots by their markers.
   await writeFile(join(await ownFolder(session, id), `image-${index}`), "");
   const labels = { "containerd.io/gc.root": new Date().toISOString() };
   const request = { snapshotter: session.snapshotter, key, parent: image.snapshot, labels };
@@ -131,7 +131,7 @@ async function ofImage(
   }));
 }
 
-/** Made if it is not there. */
+/** Creates the directory if it is missing. */
 export async function ownFolder(session: Session, id: string): Promise<string> {
   const folder = folderOf(session, id);
   await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -142,7 +142,7 @@ function folderOf({ directory }: Session, id: string): string {
   return join(directory, `${id}.files`);
 }
 
-/** What was made for a container's mounts. Idempotent. */
+/** Removes the files and snapshots created for a container's mounts. Idempotent. */
 export async function removeMounts(session: Session, id: string): Promise<void> {
   const folder = folderOf(session, id);
   for (const name of await readdir(folder).catch(() => [])) {
@@ -155,9 +155,9 @@ export async function removeMounts(session: Session, id: string): Promise<void> 
 }
 
 /**
- * A sandbox may belong to others who run: between the look at a path in it and its mount they may have put a link there that
- * leads out of it.
- * @param pid of the container's first process, which has not begun the command
+ * Guards against a TOCTOU race: another process with access to the sandbox could replace a path with a symlink out of
+ * the sandbox between the check and the mount.
+ * @param pid the container's init process, which has not yet executed the command
  */
 export async function checkSandboxMounts(spec: ContainerSpec, pid: number): Promise<void> {
   for (const mount of spec.mounts ?? []) {
@@ -171,6 +171,9 @@ export async function checkSandboxMounts(spec: ContainerSpec, pid: number): Prom
       await found.close();
     }
     const path = join(mount.sandbox, mount.path);
-    throw new RuntimeFailure("volume-unavailable", `${dirname(path)} was changed while ${path} was mounted`);
+    throw new RuntimeFailure(
+      "volume-unavailable",
+      `${dirname(path)} changed while ${path} was being mounted`,
+    );
   }
 }

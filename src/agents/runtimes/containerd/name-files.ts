@@ -1,5 +1,5 @@
-// /etc/hosts and /etc/resolv.conf of a container that wishes names of its own; the others see the files of the machine or of
-// their network.
+// Generates /etc/hosts and /etc/resolv.conf for a container with extra hosts or DNS options. Other containers use the
+// files of the host or of their network.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { dnsOfLines, overrideResolvConf } from "../../networks/resolv-conf.ts";

@@ -1,5 +1,6 @@
-// The OCI runtime configuration of a container: own process ids, mounts, IPC and host name, the host's network or its own, the
-// capabilities that container runtimes commonly grant, and the sandbox mounted from the host; and what it wishes otherwise.
+// Builds a container's OCI runtime spec. The defaults are private PID, mount, IPC and UTS namespaces, the usual
+// capabilities of container runtimes, and the sandbox bind-mounted from the host. The container's options override
+// them.
 import type { JoinedNetwork } from "../../networks/types.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../runtime.ts";
 import { capabilitiesOf } from "../../wishes/capabilities.ts";
@@ -19,44 +20,44 @@ export interface OciOptions {
   /** `NAME=value`. */
   readonly env: readonly string[];
   readonly account: Account;
-  /** Host path and path in the container of the sandbox; the latter is the working directory. */
+  /** The sandbox's path on the host and in the container. */
   readonly sandbox: string;
   readonly sandboxMount: string;
   /** Absolute path in the container. */
   readonly workingFolder: string;
-  /** Persistent volumes; those with a relative target are seen in the sandbox. */
+  /** Persistent volumes. A relative target is resolved against the sandbox. */
   readonly volumes: readonly VolumeMount[];
   readonly mounts: readonly OciMount[];
   readonly linux: LinuxWishes;
-  /** What it has together with others of its pod; undefined for its own or the machine's. */
+  /** The pod's shared IPC namespace; undefined for a private one or the host's. */
   readonly ipc: PodIpc | undefined;
   readonly devices: readonly OciDevice[];
-  /** It may use them, and does not see them yet. */
+  /** Allowed by the device cgroup, but without a device node yet. */
   readonly hiddenDevices: readonly OciDevice[];
   readonly hooks: readonly CdiHook[];
-  /** Undefined for none. */
+  /** Undefined if unconfined. */
   readonly seccomp: SeccompFilter | undefined;
-  /** Files of the host's name resolution that exist. */
+  /** The host's name resolution files that exist. */
   readonly hostFiles: readonly string[];
   /** Mounted in place of the host's resolv.conf. */
   readonly resolvConf?: string | undefined;
-  /** Undefined for the host's. */
+  /** Undefined for the host network. */
   readonly network: JoinedNetwork | undefined;
-  /** Path below the cgroup roots, beginning with a slash. */
+  /** Relative to the hierarchy root, with a leading slash. */
   readonly cgroupPath: string;
   readonly limits: ContainerLimits;
-  /** Undefined for none. */
+  /** Undefined without a terminal. */
   readonly terminal: TerminalSize | undefined;
-  /** Whether this kernel limits swap per cgroup. */
+  /** Whether the kernel supports swap limits for cgroups. */
   readonly limitSwap: boolean;
   readonly cgroupVersion: 1 | 2;
-  /** The agent's own: going below needs a capability that a contained agent may lack. */
+  /** The agent's oom_score_adj. A lower value needs a capability that a containerized agent may lack. */
   readonly agentOomScoreAdj: number;
 }
 
 export const OCI_SPEC_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Spec";
 
-/** Makes a task a likelier victim than the agent when the machine itself is out of memory. */
+/** Makes the OOM killer prefer a task to the agent when the host runs out of memory. */
 const TASK_OOM_SCORE_ADJ = 100;
 
 const MASKED_PATHS = [
@@ -74,7 +75,7 @@ const MASKED_PATHS = [
 
 const READONLY_PATHS = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
 
-/** The configuration as JSON bytes. */
+/** Returns the spec as JSON bytes. */
 export function ociSpec(options: OciOptions): Uint8Array {
   const { linux, network } = options;
   const hostname = linux.hostname ?? network?.hostname;
@@ -103,10 +104,13 @@ export function ociSpec(options: OciOptions): Uint8Array {
   return Buffer.from(text.replaceAll(LARGE_NUMBER, "$1$2"));
 }
 
-/** Limits may be larger than JavaScript's numbers. Quotes within texts have a backslash before them, so none is hit. */
+/**
+ * Rlimits can exceed JavaScript's safe integers, so they are serialized as strings and then unquoted. Quotes inside
+ * strings are escaped and never match.
+ */
 const LARGE_NUMBER = /("(?:soft|hard)":)"(\d+)"/g;
 
-/** By the moment at which they run. */
+/** Groups the hooks by lifecycle stage. */
 function hooksOf(hooks: readonly CdiHook[]): object {
   const names = [...new Set(hooks.map(({ hookName }) => hookName))];
   const of = (name: string) => hooks.filter(({ hookName }) => hookName === name);
@@ -117,7 +121,7 @@ function processOf(options: OciOptions): object {
   const { argv, env, account, workingFolder, agentOomScoreAdj, linux } = options;
   const bounding = capabilitiesOf(linux);
   const effective = linux.capabilities?.effective;
-  // Those that a program is to have whoever it runs as are inherited by it.
+  // Explicit effective capabilities must also be inheritable and ambient to survive exec as a non-root user.
   const inherited = effective === undefined ? {} : { inheritable: effective, ambient: effective };
   return {
     ...terminalOf(options.terminal ?? null),
@@ -137,7 +141,7 @@ function processOf(options: OciOptions): object {
   };
 }
 
-/** As a process has it. */
+/** The terminal fields of an OCI process. */
 export function terminalOf(size: TerminalSize | null): object {
   if (size === null) return { terminal: false };
   return { terminal: true, consoleSize: { height: size.rows, width: size.columns } };
@@ -149,7 +153,7 @@ function namespacesOf({ linux, ipc, cgroupVersion, network }: OciOptions): objec
     ...(linux.sharesIpc === true || ipc !== undefined ? [] : ["ipc"]),
     "uts",
     "mount",
-    // In version 1 a mount shows the container's own cgroup only, without a namespace.
+    // With cgroup v1, the mount shows only the container's cgroup even without a cgroup namespace.
     ...(cgroupVersion === 2 ? ["cgroup"] : []),
   ];
   const joined = [
@@ -176,7 +180,7 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
     ),
     ...mounts,
   ];
-  // What lies in another comes after it, or it would be hidden.
+  // Mount parents before children, or the children would be hidden.
   const depth = ({ destination }: OciMount) => destination.split("/").length;
   return [...systemMounts(options), ...own.sort((a, b) => depth(a) - depth(b))];
 }
@@ -213,7 +217,7 @@ function systemMounts({ linux, ipc }: OciOptions): readonly OciMount[] {
           mount("/dev/mqueue", "mqueue", "mqueue", STRICT),
         ]),
     mount("/sys", "sysfs", "sysfs", [...STRICT, access]),
-    // So that programs which size themselves by their machine find the container's limits.
+    // Lets programs that size themselves by available resources read the container's limits.
     mount("/sys/fs/cgroup", "cgroup", "cgroup", [...STRICT, "relatime", access]),
   ];
 }
@@ -251,8 +255,8 @@ function resourcesOf(options: OciOptions): object {
 }
 
 /**
- * The image's variables go before the agent's, and the command's before both; in a stable order.
- * @param agentVariables names in `environment`; the others there are the command's
+ * Precedence, from lowest to highest: agent, image, command. The order of the result is stable.
+ * @param agentVariables the names in `environment` that come from the agent; the rest come from the command
  */
 export function mergeEnvironment(
   image: readonly string[],

@@ -1,13 +1,13 @@
-// Output of containers on its way to the sandbox' files. Containerd's own copying ends for good with the first write that
-// fails, and then the container hangs in its next line of output. So its shim gets a small script, one for each container,
-// that reads on whatever the disk says, and says how much is missing. It is told of no end but that of the output.
+// The script that copies container output to the sandbox files. containerd's own copying stops after the first failed
+// write, and the container then blocks on its next write. The shim instead runs this script as a logging binary for
+// each container. It keeps reading when the disk is full, reports how much output was dropped, and exits only on EOF.
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { OUTPUT_BLOCK_BYTES, OUTPUT_RETRY_S } from "../limits.ts";
 
 /**
- * Descriptors 3 and 4 are stdout and stderr of the container, and a byte on 5 lets it start. The files are opened before
- * that, once: later the task may have put anything in their place.
+ * Descriptors 3 and 4 are the container's stdout and stderr; writing a byte to 5 lets the container start. The files
+ * are opened once, before that, because the task could later replace them.
  */
 const SCRIPT = `trap '' HUP PIPE TERM
 exec 6>>"$1/stdout" 7>>"$1/stderr" || exit 1
@@ -51,7 +51,11 @@ copy 6 <&3 >&6
 wait
 `;
 
-/** @param folder absolute path @returns the path of the script, which is replaced as a whole: older shells still read theirs */
+/**
+ * Replaces the script by rename, because running shells are still reading the old file.
+ * @param dir absolute path
+ * @returns the script's path
+ */
 export async function writeOutputScript(folder: string): Promise<string> {
   const path = join(folder, "output.sh");
   await writeFile(`${path}.tmp`, SCRIPT, { mode: 0o600 });
@@ -59,7 +63,7 @@ export async function writeOutputScript(folder: string): Promise<string> {
   return path;
 }
 
-/** What containerd is told as place of both streams. It makes two arguments of a name and its value. */
+/** The log URI for both streams. containerd passes the query's key and value as two arguments. */
 export function outputAddress(script: string, sandbox: string): string {
   return `binary:///bin/sh?${encodeURIComponent(script)}=${encodeURIComponent(sandbox)}`;
 }

@@ -1,5 +1,5 @@
-// IPC and shared memory that containers of a pod have together, made for the first that asks for it. No process is needed to keep
-// them: a mount on a file holds the namespace.
+// The IPC namespace and /dev/shm that a pod's containers share, created on first use. A bind mount keeps the namespace
+// alive without a process.
 import { execFile } from "node:child_process";
 import { access, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,21 +10,21 @@ import { isMountPoint } from "../mount-points.ts";
 import type { PodIpc, Session } from "./session.ts";
 
 const run = promisify(execFile);
-/** What container runtimes commonly give. */
+/** The usual default of container runtimes. */
 export const SHM_BYTES = 64 * 1024 * 1024;
 
 export function podIpc(session: Session, wish: PodIpcWish): Promise<PodIpc> {
   const { pod } = wish;
   const making = session.ipcs.get(pod) ?? makeIpc(session, wish);
   session.ipcs.set(pod, making);
-  // The next one tries again.
+  // Let the next container retry.
   making.catch(() => session.ipcs.delete(pod));
   return making;
 }
 
 async function makeIpc(session: Session, { pod, shmBytes = SHM_BYTES }: PodIpcWish): Promise<PodIpc> {
   const made = ipcOf(session, pod);
-  // Noted first: what is there of a pod that nobody knows any more is removed.
+  // Create the record first, so that orphan cleanup can find the pod's resources.
   await session.books.create(pod);
   await mkdir(made.memory, { recursive: true });
   if (!(await isMountPoint(made.memory))) {
@@ -47,7 +47,7 @@ function ipcOf(session: Session, pod: string): PodIpc {
   return { namespace: join(folder, "namespace"), memory: join(folder, "shm") };
 }
 
-/** No error if there is none. */
+/** Idempotent. */
 export async function removePodIpc(session: Session, pod: ContainerId): Promise<void> {
   session.ipcs.delete(pod);
   const { namespace, memory } = ipcOf(session, pod);

@@ -1,5 +1,5 @@
-// The part of containerd's gRPC API (as of 1.6) that the runtime speaks: names and field numbers. Messages carry no
-// package here, because the wire knows only numbers; method paths carry the full service names.
+// The subset of containerd's gRPC API (version 1.6) that the runtime uses. The messages have no package because the
+// wire format uses only field numbers; method paths have the full service names.
 
 /** Parsed once per connection by protobufjs. */
 export const PROTOCOL = `

@@ -1,5 +1,5 @@
-// Seccomp profiles in docker's form, as Mesos' agents take them too: the OCI form, with rules that hold only for some
-// processors or capabilities.
+// Converts a seccomp profile in Docker's format, which Mesos also accepts, to an OCI filter. Docker's format adds rules
+// that are conditional on the architecture or on capabilities.
 import type { SeccompArgument, SeccompFilter, SeccompRule } from "./seccomp.ts";
 import { architecturesOf } from "./seccomp.ts";
 
@@ -29,17 +29,20 @@ interface Profile {
   readonly syscalls?: readonly ProfileRule[];
 }
 
-/** Go's names of processors, which profiles use. */
+/** Maps Node's architecture names to those used in profiles. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: "amd64", ia32: "x86" };
 
-/** @param processor as Node names it @throws Error that says what the profile lacks */
+/**
+ * @param nodeArch a value of `os.arch()`
+ * @throws Error if the profile is invalid
+ */
 export function filterOfProfile(
   document: unknown,
   capabilities: readonly string[],
   processor: string,
 ): SeccompFilter {
   const profile = (document ?? {}) as Partial<Profile>;
-  if (typeof profile.defaultAction !== "string") throw new Error("it has no defaultAction");
+  if (typeof profile.defaultAction !== "string") throw new Error("defaultAction is missing");
   const own = architecturesOf(processor);
   const mapped = profile.archMap?.find(({ architecture }) => architecture === own[0]);
   const architectures =

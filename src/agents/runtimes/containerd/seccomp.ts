@@ -1,7 +1,7 @@
-// Filters of system calls. Without a wish a container has the common one: what reaches beyond a container, or into parts of
-// the kernel that programs in containers have no use for, is refused unless a capability of the container stands for it.
+// The default seccomp filter. It denies system calls that affect the host or that containers do not normally need,
+// unless the container has a capability for them.
 
-/** Of an OCI runtime configuration. */
+/** As in the OCI runtime spec. */
 export interface SeccompFilter {
   readonly defaultAction: string;
   readonly defaultErrnoRet?: number;
@@ -26,7 +26,7 @@ export interface SeccompArgument {
 const EPERM = 1;
 const ENOSYS = 38;
 
-/** System calls that are open to who has one of the capabilities; to nobody else. */
+/** System calls that are allowed only with one of the listed capabilities. */
 const GUARDED: readonly (readonly [capabilities: string, names: string])[] = [
   [
     "CAP_SYS_ADMIN",
@@ -48,13 +48,13 @@ const GUARDED: readonly (readonly [capabilities: string, names: string])[] = [
 /** CLONE_NEWNS, CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC, CLONE_NEWUSER, CLONE_NEWPID and CLONE_NEWNET. */
 const NAMESPACE_FLAGS = [0x00020000, 0x02000000, 0x04000000, 0x08000000, 0x10000000, 0x20000000, 0x40000000];
 
-/** Architectures whose system calls a processor may take besides its own. */
+/** The system call ABIs that each architecture supports, native first. */
 const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
   x64: ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"],
   arm64: ["SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"],
 };
 
-/** @param processor as Node names it */
+/** @param nodeArch a value of `os.arch()` */
 export function commonFilter(capabilities: readonly string[], processor: string): SeccompFilter {
   const mayNot = (guards: string) => !guards.split(" ").some((name) => capabilities.includes(name));
   const names = GUARDED.flatMap(([guards, calls]) => (mayNot(guards) ? calls.split(" ") : []));
@@ -64,7 +64,7 @@ export function commonFilter(capabilities: readonly string[], processor: string)
     ...refused,
     args: [{ index: 0, value, valueTwo: value, op: "SCMP_CMP_MASKED_EQ" }],
   }));
-  // The flags of clone3 are in memory, where no filter can look: programs then take clone.
+  // seccomp cannot inspect clone3's flags, which are passed in memory. ENOSYS makes programs fall back to clone.
   const clone3 = { names: ["clone3"], action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS };
   return {
     defaultAction: "SCMP_ACT_ALLOW",

@@ -1,5 +1,4 @@
-// What a started containerd runtime works with: the connection, the namespace, a snapshotter that works here, images,
-// and where its containers' cgroups are.
+// The resources of a started containerd runtime: the connection, snapshotter, image store and cgroup layout.
 import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
@@ -28,7 +27,7 @@ export interface SessionOptions {
   /** Absolute path of containerd's socket. */
   readonly address: string;
   readonly namespace: string;
-  /** Undefined: overlayfs where it works, else native. */
+  /** If undefined: overlayfs if it works, otherwise native. */
   readonly snapshotter: string | undefined;
   readonly registries: RegistrySettings;
   readonly directory: string;
@@ -39,43 +38,43 @@ export interface SessionOptions {
 export interface Session {
   readonly connection: Connection;
   readonly books: Bookkeeping;
-  /** Path of what writes the output of its containers. */
+  /** Path of the script that copies container output. */
   readonly outputScript: string;
   readonly images: ImageStore;
   readonly snapshotter: string;
-  /** Absolute path of what is kept beside containerd. */
+  /** Absolute path of the runtime's state directory. */
   readonly directory: string;
   readonly isolation: Isolation;
-  /** Tells this agent's containers from those of others in the namespace. */
+  /** Distinguishes this agent's containers from others in the namespace. */
   readonly agentKey: string;
   readonly cgroups: CgroupPlace;
-  /** Containers whose cgroup is in that of a pod, and this pod. */
+  /** Maps a container to the pod whose cgroup contains it. */
   readonly groups: Map<string, ContainerId>;
-  /** What containers of pods share, by their pods. */
+  /** Shared IPC resources by pod ID. */
   readonly ipcs: Map<string, Promise<PodIpc>>;
-  /** The agent's own value in /proc. */
+  /** The agent's oom_score_adj. */
   readonly oomScoreAdj: number;
 }
 
-/** What containers of a pod have together. */
+/** The IPC resources that a pod's containers share. */
 export interface PodIpc {
-  /** Path of its namespace. */
+  /** Path of the IPC namespace. */
   readonly namespace: string;
-  /** What its containers see as /dev/shm. */
+  /** The directory mounted at /dev/shm. */
   readonly memory: string;
 }
 
 export interface CgroupPlace {
   readonly memory: Hierarchy | undefined;
-  /** Path below the cgroup roots, without a slash at the start. */
+  /** Relative to the hierarchy root, without a leading slash. */
   readonly parent: string;
   readonly limitSwap: boolean;
 }
 
-/** Rejects with a RuntimeFailure "unavailable" or a ServiceError; then nothing stays open. */
+/** Rejects with a RuntimeFailure "unavailable" or a ServiceError, after closing the connection. */
 export async function openSession(options: SessionOptions): Promise<Session> {
   const { address, namespace } = options;
-  // An operator's slip is told at the start, not to the first task.
+  // Report an invalid seccomp setting at startup instead of at the first launch.
   await filterFor(options.isolation, {});
   await access(address).catch((error: Error) => {
     throw unavailable(address, error.message, error);
@@ -102,13 +101,13 @@ export async function openSession(options: SessionOptions): Promise<Session> {
   }
 }
 
-/** Path of a container's cgroup below the roots. */
+/** A container's cgroup path, relative to the hierarchy root. */
 export function cgroupPathOf({ cgroups, groups }: Session, id: string): string {
   const pod = groups.get(id);
   return `${pod === undefined ? cgroups.parent : podCgroup(pod)}/${id}`;
 }
 
-/** containerd loads the overlayfs snapshotter only where the kernel and the file system below allow overlays. */
+/** containerd loads the overlayfs snapshotter only if the kernel and the backing file system support it. */
 async function chooseSnapshotter(connection: Connection): Promise<string> {
   try {
     await connection.call(statSnapshot, { snapshotter: "overlayfs", key: "tepui-probe" });

@@ -1,6 +1,5 @@
-// A container's shim, asked without containerd: it knows how the container has ended while containerd is away, and newer
-// versions of containerd (from 1.7 on) send it away when they are back, with what it knew. It listens on a socket of its own
-// and speaks ttrpc: frames of a header and one message, both ways.
+// Queries a container's shim directly over its ttrpc socket. The shim holds the exit status while containerd is down,
+// and containerd 1.7 and later removes the shims of stopped containers when it restarts.
 import { access, readFile, readlink } from "node:fs/promises";
 import { connect } from "node:net";
 import type { Clock } from "../../../kernel/ports.ts";
@@ -10,10 +9,10 @@ import { processIds, sendSignal } from "../proc.ts";
 import type { Codec } from "./codec.ts";
 import type { TaskProcess } from "./methods.ts";
 
-/** Length of what follows it, stream (odd numbers are the caller's), kind, flags. */
+/** The ttrpc frame header: payload length, stream ID (odd for the client), type and flags. */
 const HEADER_BYTES = 10;
 const REQUEST = 1;
-/** The same messages in both; containerd 2 has the second. */
+/** Both versions use the same messages. containerd 2 uses v3. */
 const SERVICES = ["containerd.task.v2.Task", "containerd.task.v3.Task"];
 
 interface Answer {
@@ -21,7 +20,10 @@ interface Answer {
   readonly payload: Uint8Array;
 }
 
-/** Its working directory is where containerd keeps what belongs to its container; containerd 2 has the address in another file. */
+/**
+ * The shim's working directory is the container's bundle. The address is in `address`, or in `bootstrap.json` with
+ * containerd 2.
+ */
 async function addressOf(shim: number): Promise<string | undefined> {
   const [address, bootstrap] = await Promise.all(
     ["address", "bootstrap.json"].map((name) =>
@@ -32,16 +34,16 @@ async function addressOf(shim: number): Promise<string | undefined> {
 }
 
 /**
- * Ends the shims that containerd has started for containers of which nothing runs. A launch whose caller dies leaves one that
- * waits for ever, that answers nothing, and for which containerd waits in turn.
- * @returns when what they had mounted is gone, too
+ * Kills the shims of containers that never started. If a client dies during a launch, the shim hangs without responding
+ * and containerd waits for it forever.
+ * @returns resolves when their mounts have been removed too
  */
 export async function endShims(ids: ReadonlySet<string>, clock: Clock): Promise<void> {
   const shims = [...(await runningShims())].filter(([id]) => ids.has(id));
   await Promise.all(shims.map(([, pid]) => endShim(pid, clock)));
 }
 
-/** Process ids, by the containers for which they were started. */
+/** Shim PIDs by container ID. */
 export async function runningShims(): Promise<ReadonlyMap<string, number>> {
   const found = (await processIds()).map(async (pid) => {
     const words = (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).split("\0");
@@ -62,7 +64,10 @@ async function endShim(pid: number, clock: Clock): Promise<void> {
   for (let round = 0; round < SETTLE_ROUNDS && (await isThere()); round++) await pause(clock, SETTLE_POLL_MS);
 }
 
-/** What the shim says of its container; undefined if it says nothing. @param shim process id */
+/**
+ * Returns the task state from the shim, or undefined if the shim does not respond.
+ * @param shim the shim's PID
+ */
 export async function askShim(
   { encode, decode }: Codec,
   shim: number,
@@ -85,14 +90,16 @@ function exchange(address: string, request: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const socket = connect(address);
     const chunks: Buffer[] = [];
-    socket.setTimeout(SHIM_ANSWER_MS_MAX, () => socket.destroy(new Error("the shim is silent")));
+    socket.setTimeout(SHIM_ANSWER_MS_MAX, () =>
+      socket.destroy(new Error("the request to the shim timed out")),
+    );
     socket.on("error", reject);
     socket.on("close", () => reject(new Error("the shim closed the connection")));
     socket.on("data", (chunk) => {
       chunks.push(chunk);
       const bytes = Buffer.concat(chunks);
       const length = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE(0);
-      if (length > SHIM_ANSWER_BYTES_MAX) socket.destroy(new Error("the shim's answer is too long"));
+      if (length > SHIM_ANSWER_BYTES_MAX) socket.destroy(new Error("the shim's response is too large"));
       else if (length > 0 && bytes.length >= HEADER_BYTES + length) {
         resolve(bytes.subarray(HEADER_BYTES, HEADER_BYTES + length));
         socket.destroy();

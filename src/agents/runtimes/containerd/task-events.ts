@@ -1,5 +1,5 @@
-// The stream of containerd's task events. It ends with every break of the connection; it is then opened again, and
-// whoever listens is told to compare what it knows with what is, because events in between are gone.
+// Subscribes to containerd's task events and resubscribes after a disconnect. Events in between are lost, so the
+// listener is then notified to reconcile.
 import type { Clock, Timer, Tracer } from "../../../kernel/ports.ts";
 import { RECONNECT_FIRST_MS, RECONNECT_MAX_MS } from "../limits.ts";
 import type { Connection } from "./connection.ts";
@@ -7,7 +7,7 @@ import { type Envelope, subscribe, type TaskExit } from "./methods.ts";
 
 export interface TaskListener {
   onExit(containerId: string, exitStatus: number): void;
-  /** Of a process that was started in a container beside its first one. */
+  /** The exit of an exec process. */
   onProcessExit(processId: string, exitStatus: number): void;
   onOutOfMemory(containerId: string): void;
   /** Events may have been missed. */

@@ -1,6 +1,6 @@
-// What the process runtime keeps about a task, in one folder per container: `launch.json` (written before anything
-// runs), `run.sh` (the shim), `started` and `exit` (written by the shim). An agent that starts anew reads it back. `exit` has
-// its place on the disk from the start: a task that fills the disk ends with its own exit code.
+// The process runtime's on-disk state, one directory per container: `launch.json` (written before anything runs),
+// `run.sh` (the shim), and `started` and `exit` (written by the shim). The agent reads it during recovery. `exit` is
+// preallocated, so that the exit code can be recorded on a full disk.
 import { existsSync, mkdirSync, readFileSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,41 +10,41 @@ import { type ProcessIdentity, parseStat, readStat } from "../proc.ts";
 
 export interface LaunchRecord {
   readonly version: 1;
-  /** Boot of the machine in which it was launched: after another one nothing of it can be running. */
+  /** The host's boot ID at launch. If it has changed, none of the task's processes can still be running. */
   readonly bootId: string;
   readonly cgroups: readonly string[];
-  /** It runs in another container, whose end ends all that is in its cgroups. */
+  /** The process runs inside another container, whose removal kills everything in its cgroups. */
   readonly inside?: true;
 }
 
 export interface StartedRecord {
-  /** Leader of the task's session; becomes the command. */
+  /** The leader of the task's session, which execs the command. */
   readonly command: ProcessIdentity;
   readonly shim: ProcessIdentity;
 }
 
 export interface Bookkeeping {
   folderOf(id: ContainerId): string;
-  /** Makes the container's folder. False if there is one already. */
+  /** Creates the container's directory. Returns false if it already exists. */
   create(id: ContainerId, record: LaunchRecord, script: string): Promise<boolean>;
   readLaunch(id: ContainerId): Promise<LaunchRecord | undefined>;
   readStarted(id: ContainerId): Promise<StartedRecord | undefined>;
-  /** The code that the shim left, 0 to 255. */
+  /** The exit code written by the shim, 0 to 255. */
   readExit(id: ContainerId): Promise<number | undefined>;
   remove(id: ContainerId): Promise<void>;
   list(): Promise<readonly ContainerId[]>;
 }
 
-/** As long as a code of three digits, which the shim writes over it. */
+/** A placeholder with the length of the three-digit code that overwrites it. */
 const NO_EXIT_YET = "---\n";
-/** Folder beside those of the containers, for commands in them. */
+/** The directory for exec commands, next to the containers' directories. */
 export const INSIDE = "inside";
-/** Of a container without a terminal. */
+/** The files of a container without a terminal. */
 const FILES = ["launch.json", "run.sh", "started", "exit"];
 const REMOVE_RETRIES = 5;
 const REMOVE_RETRY_MS = 20;
 
-/** @param directory absolute path; made if it is not there */
+/** @param directory absolute path; created if missing */
 export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const pathOf = (id: ContainerId, name: string) => join(directory, id, name);
@@ -60,7 +60,7 @@ export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
   };
 }
 
-/** A few small files, for which nobody waits for the disk: to have threads write them would cost ten times as much. */
+/** Synchronous: the files are small and not fsynced, and writing them in the thread pool costs 10 times as much. */
 async function createFolder(folder: string, record: LaunchRecord, script: string): Promise<boolean> {
   try {
     mkdirSync(folder, { mode: 0o700 });
@@ -85,7 +85,7 @@ async function removeFolder(folder: string): Promise<void> {
   });
 }
 
-/** What is nearly always all of it, which spares looking for it. */
+/** Fast path: removes the usual files by name without listing the directory. */
 function isRemovedByName(folder: string): boolean {
   try {
     for (const name of FILES) unlinkSync(join(folder, name));
@@ -96,14 +96,14 @@ function isRemovedByName(folder: string): boolean {
   }
 }
 
-/** Without its end it was not written whole, and nothing was begun. */
+/** A missing closing brace means a partial write, in which case nothing was started. */
 function parseLaunch(text: string | undefined): LaunchRecord | undefined {
   if (text === undefined || !text.endsWith("}")) return undefined;
   const record = JSON.parse(text) as LaunchRecord;
   return record.version === 1 ? record : undefined;
 }
 
-/** Two lines of /proc/<pid>/stat: the command's and the shim's. Without its last line break it is not whole. */
+/** Parses two /proc/<pid>/stat lines, the command's and the shim's. Without a final newline, the file is incomplete. */
 export function parseStarted(text: string | undefined): StartedRecord | undefined {
   if (text === undefined || !text.endsWith("\n")) return undefined;
   const [first = "", second = ""] = text.split("\n");
@@ -116,7 +116,10 @@ export function parseStarted(text: string | undefined): StartedRecord | undefine
       };
 }
 
-/** Noted is when the shim was there at the latest: who has its id and began by then is the shim. */
+/**
+ * The recorded start time of the shim is an upper bound. A process with the shim's PID that started by then is the
+ * shim.
+ */
 async function withShim(noted: StartedRecord | undefined): Promise<StartedRecord | undefined> {
   if (noted === undefined) return undefined;
   const { pid, startTicks } = noted.shim;
@@ -129,7 +132,7 @@ export function parseExit(text: string | undefined): number | undefined {
   return text !== undefined && /^\d{1,3}\n$/.test(text) ? Number.parseInt(text, 10) : undefined;
 }
 
-/** Small, and written a moment ago: to read them aside would cost ten times as much. */
+/** Synchronous: the files are small and recently written, and an asynchronous read costs 10 times as much. */
 function readText(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");

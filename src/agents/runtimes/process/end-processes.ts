@@ -1,4 +1,4 @@
-// Signals to all processes of a task: its process group, its session, and whatever is in its cgroups.
+// Signals all processes of a task: its process group, its session and the members of its cgroups.
 import type { Clock } from "../../../kernel/ports.ts";
 import { cgroupMembers } from "../cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
@@ -6,23 +6,23 @@ import { pause } from "../pause.ts";
 import { type ProcessIdentity, type ProcessTable, readStat, sendSignal } from "../proc.ts";
 
 export interface TaskProcesses {
-  /** The command; its process id is also the id of its session. */
+  /** Its PID is also the session ID. */
   readonly command: ProcessIdentity;
   readonly cgroups: readonly string[];
-  /** By which those of its session are found that have left its cgroups; null if they need not be. */
+  /** Finds session members that have left the task's cgroups; null to skip them. */
   readonly table: ProcessTable | null;
 }
 
 /**
- * To every process. Where the command is in its cgroup the machine is not looked through for others that have left it: they are killed
- * when the command has ended.
+ * Sends SIGTERM to every process. If the command is still in its cgroup, this skips the /proc scan for processes that
+ * have left the cgroup; those are killed when the command exits.
  */
 export async function askToEnd(task: TaskProcesses): Promise<void> {
   const together = await cgroupMembers(task.cgroups.slice(0, 1));
   sendSignal(together.includes(task.command.pid) ? together : await membersOf(task), "SIGTERM");
 }
 
-/** Kills until none is left: a process may have forked between the look and the signal. */
+/** Repeats until no process is left, because a process may fork between the scan and the signal. */
 export async function killTask(task: TaskProcesses, clock: Clock): Promise<boolean> {
   for (let round = 0; round < SETTLE_ROUNDS; round++) {
     const members = await membersOf(task);
@@ -33,15 +33,15 @@ export async function killTask(task: TaskProcesses, clock: Clock): Promise<boole
   return false;
 }
 
-/** The look at all processes comes first, for it takes its time: an id from before it may be another process' by now. */
+/** Runs the slow /proc scan first, because PIDs read before it could have been reused by the time it finishes. */
 async function membersOf(task: TaskProcesses): Promise<readonly number[]> {
   const inSession = await ownSession(task);
   return [...new Set([...(await cgroupMembers(task.cgroups)), ...inSession])];
 }
 
 /**
- * The kernel gives an id to no new process while a session has it, so if the id belongs to another process than the
- * command, the command's session has ended and what is found there is not ours.
+ * The kernel does not reuse a PID while it is a session ID. If the PID now belongs to another process, the command's
+ * session has ended and the members found are unrelated.
  */
 async function ownSession({ command, table }: TaskProcesses): Promise<readonly number[]> {
   const members = ((await table?.sessionMembers(command.pid)) ?? []).map((stat) => stat.pid);

@@ -1,25 +1,25 @@
-// Finds out that a task has ended and how: from the shim's `exit` file, or, if the shim was killed, from the
-// disappearance of the command. The end is told: by the shim's last word, by its own end where it is a child of the agent, by the
-// file system where it speaks to nobody. For the others it is asked whether the shim is there, which costs next to nothing, and only
-// a task without a shim is looked at again and again.
+// Detects a task's exit from the shim's `exit` file or, if the shim was killed, from the command's disappearance. The
+// check is triggered by the shim's final message, by its exit if it is a child of the agent, or by a file system event
+// if it was recovered. As a fallback, the shim's PID is polled, which is cheap. Only a task without a shim is fully
+// inspected on every poll.
 import { type FSWatcher, watch } from "node:fs";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { ADOPTED_POLL_MS, SHIM_CHECKS_PER_LOOK } from "../limits.ts";
 
 export interface ExitWatch {
-  /** Looks now; for whoever has a reason to think that it has ended. */
+  /** Inspects the task immediately. Call it when the task has probably exited. */
   look(): void;
   stop(): void;
 }
 
 export interface Watched {
-  /** What the shim writes into; null if its last word is heard. */
+  /** The shim's state directory; null if the agent receives the shim's messages. */
   readonly folder: string | null;
-  /** Whether the task runs, and under its shim. Never called again after "ended". */
+  /** Whether the task and its shim are running. Not called again after "ended". */
   look(): Promise<"ended" | "with-shim" | "without-shim">;
-  /** Whether a process has the shim's id; null if `ExitWatch.look` is called when the shim ends. */
+  /** Whether the shim's PID exists; null if the owner triggers an inspection when the shim exits. */
   readonly hasShim: (() => boolean) | null;
-  /** For looks that rejected; watching goes on. */
+  /** Called when an inspection rejects. Watching continues. */
   onError(error: unknown): void;
 }
 
@@ -32,7 +32,7 @@ export function watchExit(watched: Watched, clock: Clock): ExitWatch {
     timer?.cancel();
     files?.close();
   };
-  /** The process id of a shim that has ended may be another's by now: hence a look after so many checks. */
+  /** The PID of an exited shim may have been reused, so a full inspection follows after `checks` polls. */
   const rest = (checks: number) => {
     timer = clock.after(ADOPTED_POLL_MS, () => {
       if (checks > 0 && watched.hasShim?.() === true) rest(checks - 1);
@@ -63,7 +63,7 @@ export function watchExit(watched: Watched, clock: Clock): ExitWatch {
   return { look: run, stop };
 }
 
-/** Undefined where the system has no more watches to give: then the end of the shim alone must do. */
+/** Returns undefined if no inotify watches are available. The exit is then detected only from the shim's exit. */
 function watchFolder(folder: string, onChange: () => void): FSWatcher | undefined {
   try {
     const watcher = watch(folder, { persistent: false }, onChange);

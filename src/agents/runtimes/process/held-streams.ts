@@ -1,4 +1,4 @@
-// The streams of a process that its agent holds.
+// The stdio streams of a process that is attached to the agent.
 import { type ChildProcess, execFile } from "node:child_process";
 import { PassThrough, type Readable, type Writable } from "node:stream";
 import { promisify } from "node:util";
@@ -12,17 +12,17 @@ export interface HeldPipes {
   readonly stderr: Readable;
 }
 
-/** To be called at once: what nobody has read when a process ends is thrown away, unless it is piped. */
+/** Call immediately after spawning: unread output is discarded when a process exits, unless it is piped. */
 export function holdPipes({ stdin, stdout, stderr }: ChildProcess): HeldPipes {
   if (stdin === null || stdout === null || stderr === null) {
-    throw new RuntimeFailure("launch-failed", "the process has no streams");
+    throw new RuntimeFailure("launch-failed", "the process has no stdio streams");
   }
-  // The process may end before all is written.
+  // The process may exit before all input is written.
   stdin.on("error", () => undefined);
   return { stdin, stdout: stdout.pipe(new PassThrough()), stderr: stderr.pipe(new PassThrough()) };
 }
 
-/** @param pid of the command, whose standard input is the terminal if there is one */
+/** @param pid the command, whose stdin is the terminal if it has one */
 export function heldStreams(
   { stdin, stdout, stderr }: HeldPipes,
   pid: number,
@@ -33,7 +33,10 @@ export function heldStreams(
   return { stdin, stdout, stderr: null, resize: (size) => resize(pid, size) };
 }
 
-/** From outside, which tells the programs in it as well. @param pid whose standard input the terminal is */
+/**
+ * Resizes the terminal with stty, which also sends SIGWINCH to its programs.
+ * @param pid a process whose stdin is the terminal
+ */
 export async function resize(pid: number, { rows, columns }: TerminalSize): Promise<void> {
   const words = ["-F", `/proc/${pid}/fd/0`, "rows", String(rows), "cols", String(columns)];
   await run("stty", words).catch(() => undefined);

@@ -1,5 +1,5 @@
-// Short commands in containers that run, such as checks, by a shell that stays. What it begins ends with the container, by itself, or
-// by the next agent.
+// Runs short commands, such as checks, in running containers through a long-lived helper shell. A command exits by
+// itself, is killed with its container, or is killed after an agent restart.
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
@@ -12,7 +12,7 @@ import { type CommandOptions, commandLines, joinCgroups, quote, SHIM_FAILED_CODE
 import { openShell, type StandingShell } from "./standing-shell.ts";
 
 export interface InsideOptions {
-  /** Absolute path, for notes of what was begun. */
+  /** Absolute path of the directory that records the started processes. */
   readonly folder: string;
   /** Absolute path of env(1). */
   readonly env: string;
@@ -28,7 +28,7 @@ export interface InsideCommand extends CommandOptions {
 
 interface Running {
   readonly shell: Shell;
-  /** 0 until it runs. */
+  /** 0 until it has started. */
   pid: number;
   hasEnded: boolean;
   readonly begun: (pid: number) => void;
@@ -52,7 +52,7 @@ export class InsideCommands {
     this.#options = options;
   }
 
-  /** Ends what an earlier agent has left. */
+  /** Kills the commands left over from before an agent restart. */
   async start(): Promise<void> {
     const { folder } = this.#options;
     await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -67,7 +67,7 @@ export class InsideCommands {
     return this.#running.has(id);
   }
 
-  /** Resolves when it is about to run. Rejects with a RuntimeFailure. */
+  /** Resolves just before the command is executed. Rejects with a RuntimeFailure. */
   launch(id: ContainerId, command: InsideCommand): Promise<ContainerStarted> {
     const shell = this.#openShell();
     shell.begun++;
@@ -88,7 +88,7 @@ export class InsideCommands {
     const running = this.#running.get(id);
     if (running === undefined || running.hasEnded || running.pid === 0) return;
     const members = await this.#table.sessionMembers(running.pid);
-    // If it has ended meanwhile its id may be another's, and what it had left has been killed.
+    // If it exited during the scan, its PID may have been reused, and its children have already been killed.
     if (!running.hasEnded) sendSignal([running.pid, ...members.map(({ pid }) => pid)], signal);
   }
 
@@ -102,7 +102,7 @@ export class InsideCommands {
     this.#shell = null;
   }
 
-  /** It remembers all that it has begun: after so many there is another one. */
+  /** A shell retains the state of every background job, so it is replaced after COMMANDS_PER_SHELL commands. */
   #openShell(): Shell {
     const open = this.#shell;
     if (open !== null && open.begun < COMMANDS_PER_SHELL) return open;
@@ -113,7 +113,7 @@ export class InsideCommands {
     this.#shell = shell;
     const { process: child } = opened;
     child.once("error", () => this.#lose(shell));
-    // When nobody is left who could say more.
+    // "close" fires when the shell and all its children have closed the status pipe.
     child.once("close", () => this.#lose(shell));
     child.unref();
     if (open !== null) this.#closeIfIdle(open);
@@ -137,12 +137,12 @@ export class InsideCommands {
     this.#closeIfIdle(running.shell);
     if (running.pid === 0) {
       this.#running.delete(id);
-      running.failed("the command could not be put into its container");
+      running.failed("the command could not be started in its container");
       return;
     }
-    // What it has left in the background.
+    // Kill any background processes that it left.
     sendSignal([-running.pid], "SIGKILL");
-    // The caller is to know of the start before it hears of the end.
+    // Deferred, so that the caller sees the start before the exit.
     this.#options.clock.after(0, () => this.#options.onExit({ id, waitStatus, outOfMemory: false }));
   }
 
@@ -154,7 +154,7 @@ export class InsideCommands {
     );
   }
 
-  /** Somebody has killed the shell: nobody hears how its commands end. */
+  /** Handles a killed shell, whose commands can no longer report their exit. */
   #lose(shell: Shell): void {
     if (this.#shell === shell) this.#shell = null;
     for (const [id, running] of this.#running) {
@@ -170,13 +170,16 @@ export class InsideCommands {
   }
 }
 
-/** What a shell begins in the background ignores SIGINT and SIGQUIT; the words in "$@" undo it, where env(1) can. */
+/**
+ * A shell's background jobs ignore SIGINT and SIGQUIT. This sets "$@" to a prefix that restores the defaults, if env(1)
+ * supports it.
+ */
 function attentive(env: string): string {
   const words = `${quote(env)} --default-signal=INT,QUIT`;
   return `if ${words} true; then set -- ${words}; fi`;
 }
 
-/** In the background of the shell, which goes on reading. */
+/** Runs as a background job, so that the shell keeps reading commands. */
 function script(id: ContainerId, command: InsideCommand, notes: string): string {
   const orFail = `|| exit ${SHIM_FAILED_CODE}`;
   return [

@@ -1,10 +1,10 @@
-// How a command that runs as a plain process gets into a network of its own: its namespace, a host name, and its own files of
-// name resolution over the machine's. Each program becomes the next, so that the process id stays.
+// Builds the command prefix that moves a plain process into its network namespace, sets its hostname and bind-mounts
+// its name resolution files. Each program execs the next, so the PID does not change.
 import type { JoinedNetwork } from "../../networks/types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { findProgram } from "../programs.ts";
 
-/** `$1` is mount(1), `$2` the host name; then pairs of files up to `--`, and the command. */
+/** Arguments: the path of mount(1), the hostname, source and target pairs up to `--`, and the command. */
 const SETUP = [
   "unset OLDPWD PWD SHLVL",
   'mount=$1; printf %s "$2" >/proc/sys/kernel/hostname || exit 125; shift 2',
@@ -12,7 +12,7 @@ const SETUP = [
   'shift; unset mount; exec "$@"',
 ].join("\n");
 
-/** To be put before the command. Rejects with a RuntimeFailure if a program is missing. */
+/** Returns the arguments to prepend to the command. Rejects with a RuntimeFailure if a required program is missing. */
 export async function networkWords({
   namespace,
   hostname,
@@ -31,6 +31,6 @@ export async function networkWords({
 async function findTool(name: string): Promise<string> {
   const path = await findProgram(name, undefined, "/", undefined);
   if (path !== undefined) return path;
-  const text = `a network of its own needs ${name}: install the packages util-linux and mount`;
+  const text = `container networking requires ${name}: install the packages util-linux and mount`;
   throw new RuntimeFailure("unavailable", text);
 }

@@ -1,5 +1,5 @@
-// Containers as plain processes: a session per task, cgroups where permitted, a shim that outlives the agent. There
-// is no isolation of files or of process ids; for that there is containerd.
+// The runtime that runs containers as plain processes, with a session per task, cgroups where permitted, and a shim
+// that outlives the agent. It does not isolate file systems or PIDs; the containerd runtime does.
 import { ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
@@ -60,13 +60,13 @@ import { removeTaskCgroups, usableHierarchies } from "./task-cgroups.ts";
 import { findIdentity, findTools, type Identity, limiterOf, type Tools } from "./tools.ts";
 
 export interface ProcessRuntimeOptions {
-  /** Absolute path for bookkeeping; must survive restarts of the agent and belong to this agent alone. */
+  /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
   readonly tracer: Tracer;
   readonly clock: Clock;
 }
 
-/** Nothing is touched before `start`. */
+/** Has no side effects until `start`. */
 export function createProcessRuntime(options: ProcessRuntimeOptions): Runtime {
   return new ProcessRuntime(options);
 }
@@ -83,7 +83,7 @@ interface Machine {
   readonly books: Bookkeeping;
   readonly bootId: string;
   readonly hierarchies: readonly Hierarchy[];
-  /** Scripts of the shims that run when it is asked first. */
+  /** The command line arguments of running processes, read once to find shims by their script path. */
   shims: Promise<ReadonlySet<string>> | undefined;
   readonly handler: (exit: ContainerExit) => void;
   readonly inside: InsideCommands;
@@ -97,14 +97,14 @@ class ProcessRuntime implements Runtime {
   readonly #directory: string;
   readonly #tracer: Tracer;
   readonly #clock: Clock;
-  /** Below the cgroup roots: one folder per agent of the machine. */
+  /** Relative to the hierarchy root; one per agent on the host. */
   readonly #cgroupParent: string;
   readonly #watches = new Map<ContainerId, ExitWatch>();
-  /** What is watched, as it is on disk. */
+  /** The on-disk records of the watched tasks. */
   readonly #tasks = new Map<ContainerId, Task>();
-  /** Ended, with all that they had started, and the cgroups that are left of them. */
+  /** Tasks whose processes have all exited, with their remaining cgroups. */
   readonly #cleared = new Map<ContainerId, readonly string[]>();
-  /** Processes that surely belong to no task that ends: commands that run, and their shims. */
+  /** PIDs that /proc scans can skip: running commands and their shims. */
   readonly #quiet = new Set<number>();
   readonly #streams: KeptStreams;
   readonly #turnstile = new Turnstile();
@@ -122,7 +122,10 @@ class ProcessRuntime implements Runtime {
 
   async start(handler: (exit: ContainerExit) => void): Promise<void> {
     if (process.platform !== "linux") {
-      throw new RuntimeFailure("unavailable", `the process runtime needs Linux, this is ${process.platform}`);
+      throw new RuntimeFailure(
+        "unavailable",
+        `the process runtime requires Linux, but the platform is ${process.platform}`,
+      );
     }
     const tools = await findTools();
     const books = await openBookkeeping(this.#directory);
@@ -171,7 +174,7 @@ class ProcessRuntime implements Runtime {
     const launch: LaunchRecord = { version: 1, bootId: machine.bootId, cgroups, ...inside };
     const script = this.#script(spec, machine, cgroups, program, identity, network);
     if (!(await machine.books.create(spec.id, launch, script))) {
-      throw new RuntimeFailure("launch-failed", `there is a container ${spec.id} already`);
+      throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
     try {
       await this.#createCgroups(spec, cgroups, machine);
@@ -184,11 +187,11 @@ class ProcessRuntime implements Runtime {
     }
   }
 
-  /** Its volumes are seen in its sandbox, as those of tasks are. */
+  /** Links the pod's volumes into its sandbox, as for tasks. */
   async preparePod(spec: ContainerSpec): Promise<void> {
     checkGpus(spec);
     const { tools, books, bootId, hierarchies } = this.#started();
-    // On record first: what is there of a pod that nobody knows any more is removed.
+    // Create the record first, so that orphan cleanup can find the pod's resources.
     await books.create(spec.id, { version: 1, bootId, cgroups: await podFolders(spec.id) }, "");
     await withLimits(() => createPodCgroup(hierarchies, spec.id, spec.limits));
     const identity = await findIdentity(spec.user, tools);
@@ -201,7 +204,7 @@ class ProcessRuntime implements Runtime {
     await this.#showVolumes({ ...spec, volumes }, identity);
   }
 
-  /** As links, which cannot keep anybody from writing. */
+  /** Volumes are symlinks, so read-only mode cannot be enforced. */
   async #showVolumes({ id, sandbox, volumes }: ContainerSpec, identity: Identity | undefined): Promise<void> {
     await prepareVolumes(volumes, identity?.account);
     await linkVolumes(sandbox, volumes, identity?.account);
@@ -266,7 +269,10 @@ class ProcessRuntime implements Runtime {
     await machine.books.remove(id);
   }
 
-  /** Ends what still runs of it, if anything was begun. @returns its cgroups */
+  /**
+   * Kills the task's remaining processes, if it was started.
+   * @returns its cgroups
+   */
   async #clear(id: ContainerId, known: Task | undefined, machine: Machine): Promise<readonly string[]> {
     const launch = known?.launch ?? (await machine.books.readLaunch(id));
     if (launch?.bootId !== machine.bootId) return [];
@@ -301,7 +307,7 @@ class ProcessRuntime implements Runtime {
     return `${group === undefined ? this.#cgroupParent : podCgroup(group)}/${id}`;
   }
 
-  /** Of a container inside another one they lie below that one's. */
+  /** The cgroups of a nested container are children of its parent's. */
   async #cgroupsOf(spec: ContainerSpec, machine: Machine): Promise<readonly string[]> {
     const { id, inside } = spec;
     if (inside === undefined) return cgroupFolders(machine.hierarchies, this.#cgroupPath(spec));
@@ -311,14 +317,14 @@ class ProcessRuntime implements Runtime {
   async #cgroupsAround(inside: ContainerId, { books }: Machine): Promise<readonly string[]> {
     const launch = this.#tasks.get(inside)?.launch ?? (await books.readLaunch(inside));
     const around = launch?.cgroups;
-    if (around === undefined) throw new RuntimeFailure("launch-failed", `there is no container ${inside}`);
+    if (around === undefined) throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
     return around;
   }
 
   async #createCgroups(spec: ContainerSpec, cgroups: readonly string[], machine: Machine): Promise<void> {
     await withLimits(async () => {
       if (spec.inside !== undefined) {
-        // Without limits of their own: what is in them counts for those around them.
+        // No separate limits: usage is charged to the parent's cgroups.
         for (const folder of cgroups) await mkdir(folder);
         return;
       }
@@ -387,7 +393,8 @@ class ProcessRuntime implements Runtime {
       { clock: this.#clock, turnstile: this.#turnstile, starter: machine.starter },
     );
     const started = await machine.books.readStarted(spec.id);
-    if (started === undefined) throw new RuntimeFailure("launch-failed", "the task's shim left no trace");
+    if (started === undefined)
+      throw new RuntimeFailure("launch-failed", "the task's shim did not write its start record");
     if (held.pipes !== undefined) {
       const hasTerminal = spec.io?.terminal != null;
       this.#streams.add(spec.id, heldStreams(held.pipes, started.command.pid, hasTerminal));
@@ -396,7 +403,10 @@ class ProcessRuntime implements Runtime {
     return { id: spec.id, pid: started.command.pid };
   }
 
-  /** @param teller of its end: the shim, if it is a child of the agent, or who has begun it for this one */
+  /**
+   * @param exitSource reports the exit: the shim if it is a child of the agent, or the launcher that started it; null
+   * after recovery
+   */
   #watch(id: ContainerId, task: Task, machine: Machine, teller: ChildProcess | Starter | null): void {
     this.#tasks.set(id, task);
     const watched: Watched = {
@@ -409,7 +419,7 @@ class ProcessRuntime implements Runtime {
       hasShim: teller instanceof ChildProcess ? null : () => isTaken(task.started.shim.pid),
       onError: (error) => this.#tracer.error("runtime.watch-failed", { id, error }),
     };
-    // The caller is to know of the start before the handler hears of the end.
+    // Deferred, so that the caller sees the start before the handler gets the exit.
     this.#clock.after(0, () => {
       if (this.#machine !== machine || this.#watches.get(id) !== placeholder) return;
       const watch = watchExit(watched, this.#clock);
@@ -422,9 +432,9 @@ class ProcessRuntime implements Runtime {
 
   async #report(id: ContainerId, task: Task, machine: Machine, end: End): Promise<void> {
     const outOfMemory = (await outOfMemoryKills(task.launch.cgroups)) > 0;
-    // Since another start of the machine, or on another one, its ids mean other processes.
+    // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === machine.bootId) {
-      // They say that there was too little memory, also to the next agent, until the end is on record.
+      // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.
       const cgroups = outOfMemory ? task.launch.cgroups : removeIdleCgroups(task.launch.cgroups);
       await this.#kill(id, { ...this.#processesOf(task), cgroups });
       if (this.#tasks.has(id)) this.#cleared.set(id, cgroups);
@@ -443,7 +453,7 @@ class ProcessRuntime implements Runtime {
     }
     this.#disturb(task);
     if (code === undefined && isOfNow && (await isAlive(started.command))) return "without-shim";
-    // A shim that is gone has left a code, unless it was killed.
+    // An exited shim has written an exit code, unless it was killed.
     const last = code ?? (await machine.books.readExit(id));
     if (last !== undefined) return { waitStatus: waitStatusOfCode(last) };
     this.#tracer.warn("runtime.exit-unseen", { id, rebooted: !isOfNow });
@@ -455,7 +465,7 @@ class ProcessRuntime implements Runtime {
     this.#quiet.delete(started.command.pid);
   }
 
-  /** Checks come and go by the hundred: for them the machine is not looked through. */
+  /** Skips the /proc scan for nested commands, because checks can run by the hundreds. */
   #processesOf({ started, launch }: Task): TaskProcesses {
     const { cgroups, inside } = launch;
     const table = inside === true && cgroups.length > 0 ? null : this.#table;
@@ -466,7 +476,7 @@ class ProcessRuntime implements Runtime {
     if (!(await killTask(processes, this.#clock))) this.#tracer.error("runtime.kill-failed", { id });
   }
 
-  /** Ends what still runs of a task and waits for its shim, which would write into the folder otherwise. */
+  /** Kills a task's remaining processes and waits for its shim, which could otherwise still write to the directory. */
   async #settle(id: ContainerId, task: Task): Promise<void> {
     this.#disturb(task);
     await this.#kill(id, this.#processesOf(task));
@@ -475,7 +485,7 @@ class ProcessRuntime implements Runtime {
     }
   }
 
-  /** An agent may have died right after it spawned a shim: give that a moment to say what it started. */
+  /** Waits briefly for the shim's start record, in case the agent crashed right after spawning the shim. */
   async #findTask(id: ContainerId, machine: Machine): Promise<Task | undefined> {
     for (let waited = 0; ; waited += SETTLE_POLL_MS) {
       const task = await readTask(id, machine);
@@ -521,7 +531,7 @@ async function readTask(id: ContainerId, machine: Machine): Promise<Task | undef
   return launch === undefined || started === undefined ? undefined : { launch, started };
 }
 
-/** Asked before the code is read: a shim that has ended by then has left one, unless it was killed. */
+/** Check this before reading the exit code: a shim that has exited by then has written one, unless it was killed. */
 async function isRunning({ launch, started }: Task, { bootId }: Machine): Promise<boolean> {
   return launch.bootId === bootId && ((await isAlive(started.shim)) || (await isAlive(started.command)));
 }

@@ -1,5 +1,5 @@
-// Starts a shim and waits until its command is about to run. What has a terminal, or streams that the agent holds, is the agent's
-// own child; all others are begun by a starter.
+// Starts a shim and waits until its command is about to run. A shim with a terminal or attached streams is a direct
+// child of the agent. All others are started by the ShimLauncher.
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, constants, fchownSync, openSync } from "node:fs";
 import { join } from "node:path";
@@ -20,9 +20,9 @@ export interface ShimStart {
   readonly sandbox: string;
   /** Owner of the output files. */
   readonly owner: Account | undefined;
-  /** The agent holds its streams, instead of the files of the sandbox. */
+  /** Attaches the streams to the agent instead of the sandbox files. */
   readonly io?: { readonly terminal: TerminalSize | null; onSpawned(child: ChildProcess): void };
-  /** It has a terminal, which shows what it writes in the files of the sandbox. */
+  /** Runs the command in a terminal whose output goes to the sandbox files. */
   readonly terminal?: TerminalFiles;
 }
 
@@ -33,8 +33,8 @@ export interface Launcher {
 }
 
 /**
- * Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim ended before.
- * @returns the shim if it is a child of the agent: unreferenced, it keeps neither the agent's event loop nor itself tied to it
+ * Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first.
+ * @returns the shim if it is a child of the agent; it is detached and does not keep the event loop alive
  */
 export async function startShim(start: ShimStart, launcher: Launcher): Promise<ChildProcess | undefined> {
   const { clock, turnstile, starter } = launcher;
@@ -61,15 +61,18 @@ export async function startShim(start: ShimStart, launcher: Launcher): Promise<C
   }
 }
 
-/** In a pod the folder around may be another task's, which may have put a link there, or a pipe, for whose reader nobody waits. */
+/**
+ * In a pod, another task may own the parent directory and replace the file with a symlink, or with a FIFO that would
+ * block the open.
+ */
 const APPENDING =
   constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
-/** Node makes no terminals; script(1) does, and copies between the terminal and its own streams. */
+/** Node cannot create pseudoterminals. script(1) creates one and copies between it and its own streams. */
 const terminalWords = (script: string) => ["-qfec", `/bin/sh ${quote(script)}`, "/dev/null"];
 const TERMINAL_ENVIRONMENT = { PATH: process.env.PATH, SHELL: "/bin/sh" };
 
-/** The pipe is opened for both ways: it does not end with whoever types last. */
+/** The input FIFO is opened read-write, so that it does not reach EOF when the last client detaches. */
 function inTerminal(script: string, { keyboard, shown }: TerminalFiles): readonly string[] {
   return [
     "-c",
@@ -128,7 +131,7 @@ function ready(child: ChildProcess, clock: Clock): Promise<void> {
     const pipe = child.stdio[SHIM_WORDS_FD] as Readable | undefined;
     const timer = clock.after(SHIM_START_TIMEOUT_MS, () => {
       child.kill("SIGKILL");
-      fail("it did not begin in time");
+      fail("it did not start in time");
     });
     const fail = (reason: string) => {
       timer.cancel();
@@ -136,8 +139,8 @@ function ready(child: ChildProcess, clock: Clock): Promise<void> {
       reject(new RuntimeFailure("launch-failed", `the task's shim failed: ${reason}`));
     };
     child.once("error", (error) => fail(error.message));
-    // Not "exit": that may come while the word of a short command's shim is still in the pipe.
-    child.once("close", (code, signal) => fail(`it ended with ${signal ?? code}, see the task's stderr`));
+    // Not "exit", which can fire while the ready message of a short command is still in the pipe.
+    child.once("close", (code, signal) => fail(`it exited with ${signal ?? code}, see the task's stderr`));
     pipe?.once("data", () => {
       timer.cancel();
       pipe.destroy();

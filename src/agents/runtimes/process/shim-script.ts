@@ -1,55 +1,56 @@
-// The shim: a small /bin/sh script per task that outlives the agent. It moves a child into the task's cgroups and a
-// session of its own, lets it become the command, waits, and leaves the exit code in a file. The shim itself stays
-// outside the cgroups (the task's memory limit must not hit it) and keeps the agent's user (the task cannot end it).
+// Generates the shim, a small /bin/sh script per task that outlives the agent. It forks a child that joins the task's
+// cgroups, starts a new session and execs the command. The shim then waits and writes the exit code to a file. It stays
+// outside the cgroups, so the task's memory limit does not apply to it, and it keeps the agent's user, so the task
+// cannot kill it.
 import type { TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 
 export interface ShimOptions extends CommandOptions {
-  /** By which it speaks of itself to the agent. */
+  /** Identifies the task in the shim's messages to the agent. */
   readonly id: string;
-  /** The task's bookkeeping folder; the script writes `started` and `exit` there. */
+  /** The task's state directory, where the script writes `started` and `exit`. */
   readonly folder: string;
   readonly cgroups: readonly string[];
 }
 
-/** What a shell needs to become the command. */
+/** The settings with which a shell execs the command. */
 export interface CommandOptions {
   /** Absolute path of setsid(1). */
   readonly setsid: string;
-  /** Words that run what follows them in a network of its own; none for the machine's. */
+  /** Command prefix that enters the container's network; absent for the host network. */
   readonly network?: readonly string[];
-  /** Absolute path of setpriv(1) and whom to become; absent: the agent's own user. */
+  /** Absolute path of setpriv(1) and the user to switch to; absent to keep the agent's user. */
   readonly become?: { readonly setpriv: string; readonly account: Account };
-  /** A program with arguments that sets limits and becomes the next; empty for none. */
+  /** Command prefix that sets rlimits; empty for none. */
   readonly limiter?: readonly string[];
   /** Absolute path of env(1). */
   readonly env: string;
   readonly environment: Readonly<Record<string, string>>;
   /** The program's absolute path and its arguments. */
   readonly argv: readonly string[];
-  /** Of the terminal that its standard input is, and which becomes that of its session. */
+  /** Set if stdin is a terminal, which becomes the session's controlling terminal. */
   readonly terminal?: TerminalSize;
 }
 
-/** Exit code of a shim that could not begin the command. */
+/** Exit code of a shim that could not start the command. */
 export const SHIM_FAILED_CODE = 125;
-/** File descriptor on which the shim says that the command is about to run, and that it has ended. */
+/** File descriptor on which the shim reports "ready" and "ended". */
 export const SHIM_WORDS_FD = 3;
 
-/** Names that a shell reads, sets or guards itself; they are set by env(1), after the shell is out of the way. */
+/** Variables that a shell sets or protects itself. env(1) sets them after the shell has been replaced. */
 const SHELL_NAMES = new Set(["_", "BASHOPTS", "EUID", "OLDPWD", "PPID", "PWD", "SHELLOPTS", "SHLVL", "UID"]);
-/** By these the C library loads code: programs that run as the agent's user before the command must not see them. */
+/** Variables that make libc load code. They must not reach the helper programs, which run as the agent's user. */
 const LIBRARY_NAME = /^(LD_.*|GLIBC_TUNABLES|GCONV_PATH|LOCPATH)$/;
 const PLAIN_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
 /**
- * Is given the words of the command's /proc/<pid>/stat and says what identifies it, and then its shim, in their places. Shells read byte
- * by byte, half a millisecond a line: so it is short, for the shim reads it again, and the shim's own is not read; its time is the
- * command's, before which it began.
+ * A shell function that takes the fields of the command's /proc/<pid>/stat and prints two shortened stat lines, for the
+ * command and the shim. Shells read one byte at a time (0.5 ms per line), so the lines, which the shim reads back, are
+ * kept short, and the shim's own stat is not read. The command's start time serves as an upper bound for the shim's.
  */
 const NOTE = `note() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
 
-/** The text of the script. Every value in it is quoted; NUL bytes must have been refused before. */
+/** Returns the script. All values are quoted; the caller must have rejected NUL bytes. */
 export function shimScript(options: ShimOptions): string {
   const started = quote(`${options.folder}/started`);
   const exit = quote(`${options.folder}/exit`);
@@ -61,7 +62,7 @@ export function shimScript(options: ShimOptions): string {
     `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
     `note $self >${started} || exit ${SHIM_FAILED_CODE}`,
     ...joinCgroups(options.cgroups),
-    // The agent may have died meanwhile.
+    // The agent may have exited in the meantime.
     `trap '' PIPE`,
     `{ echo "ready ${options.id}" >&${SHIM_WORDS_FD}; } 2>/dev/null`,
     `trap - PIPE`,
@@ -73,20 +74,20 @@ export function shimScript(options: ShimOptions): string {
     "code=$?",
     `read -r pid rest <${started} && kill -s KILL -- "-$pid" 2>/dev/null`,
     `printf '%03d\\n' "$code" 1<>${exit}`,
-    // Last, for nobody may listen any more.
+    // Last, because the agent may be gone and the write can raise SIGPIPE.
     `{ echo "ended ${options.id} $code" >&${SHIM_WORDS_FD}; } 2>/dev/null`,
     "",
   ].join("\n");
 }
 
-/** Moves the shell there. */
+/** Returns the lines that move the shell into the cgroups. */
 export function joinCgroups(cgroups: readonly string[]): readonly string[] {
   return cgroups.map((path) => `echo 0 >${quote(`${path}/cgroup.procs`)} || exit ${SHIM_FAILED_CODE}`);
 }
 
 /**
- * With these a shell becomes the command.
- * @param before words of the shell that run what follows them
+ * Returns the lines that export the environment and exec the command.
+ * @param before unquoted shell words to prepend to the command
  */
 export function commandLines(options: CommandOptions, before: readonly string[] = []): readonly string[] {
   const exported = Object.entries(options.environment).filter(([name]) => isPlain(name));
@@ -96,14 +97,14 @@ export function commandLines(options: CommandOptions, before: readonly string[] 
   ];
 }
 
-/** Some programs open it anew by its name, which only its owner may. */
+/** Some programs reopen the terminal by its path, which only its owner may do. */
 function terminalLines({ terminal, become }: Pick<ShimOptions, "terminal" | "become">): string[] {
   if (terminal === undefined) return [];
   const size = `stty rows ${terminal.rows} cols ${terminal.columns}`;
   return become === undefined ? [size] : [size, `chown ${become.account.uid} /dev/stdin`];
 }
 
-/** The chain of programs that ends in the command: each sets something and becomes the next. */
+/** The exec chain: each helper program applies one setting and execs the next, ending with the command. */
 function commandLine(options: CommandOptions): string[] {
   const become =
     options.become === undefined ? [] : setprivLine(options.become.setpriv, options.become.account);
@@ -124,7 +125,7 @@ function isPlain(name: string): boolean {
   return PLAIN_NAME.test(name) && !SHELL_NAMES.has(name) && !LIBRARY_NAME.test(name);
 }
 
-/** A word that the shell takes as it is. */
+/** Quotes a string as a single literal shell word. */
 export function quote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

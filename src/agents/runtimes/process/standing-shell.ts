@@ -1,6 +1,6 @@
-// A small shell that stays and is told what to begin. To begin a program itself, the agent is copied by the kernel, and its thread
-// waits until the program runs: the larger the agent and the busier the machine, the longer. The shell does it for a fraction of that,
-// and ends with the agent.
+// A long-lived helper shell that starts programs for the agent and exits with it. Spawning directly forks the agent and
+// blocks its event loop until exec, which takes longer for a large agent on a busy host. Forking the small shell costs
+// a fraction of that.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
@@ -10,11 +10,11 @@ import { SHIM_WORDS_FD } from "./shim-script.ts";
 export interface StandingShell {
   readonly process: ChildProcess;
   readonly input: Writable;
-  /** What it and those that it begins write to SHIM_WORDS_FD. */
+  /** The messages that the shell and its children write to SHIM_STATUS_FD. */
   readonly words: Readable;
 }
 
-/** @param hear is given each line of the words */
+/** @param onLine called for each status line */
 export function openShell(hear: (line: string) => void): StandingShell {
   const child = spawn("/bin/sh", ["-s"], {
     cwd: "/",
@@ -24,7 +24,7 @@ export function openShell(hear: (line: string) => void): StandingShell {
   });
   child.on("error", () => undefined);
   const input = child.stdin;
-  // Node makes no streams where the agent may open no more files.
+  // Node creates no streams if the agent has run out of file descriptors.
   if (input == null) throw new RuntimeFailure("launch-failed", "the agent has too many open files");
   input.on("error", () => undefined);
   const words = child.stdio[SHIM_WORDS_FD] as Readable;

@@ -1,4 +1,4 @@
-// Begins shims by a shell that stays. It ends with the agent, and what it has begun lives on.
+// Starts shims through a helper shell. The shell exits with the agent, but the shims keep running.
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
@@ -10,14 +10,14 @@ export interface StarterOptions {
   /** Absolute path of setsid(1). */
   readonly setsid: string;
   readonly clock: Clock;
-  /** A shim says that its command has ended; not heard of those that are killed. */
+  /** Called when a shim reports that its command has exited. Not called for killed shims. */
   readonly onEnded: (id: string) => void;
 }
 
 export interface Beginning {
   readonly id: ContainerId;
   readonly script: string;
-  /** Its working folder, with the files `stdout` and `stderr` that it writes into. */
+  /** The working directory, which contains the `stdout` and `stderr` files. */
   readonly sandbox: string;
 }
 
@@ -28,8 +28,8 @@ interface Pending {
 }
 
 /**
- * Runs a program in a session of its own and as no child of the shell, which would have to be asked how it ended. Where setsid(1)
- * cannot do that, the shell can, but what it begins in the background ignores SIGINT and SIGQUIT.
+ * Defines a shell function that runs a program in a new session and reparents it, so that the shell does not have to
+ * reap it. Without `setsid --fork` it falls back to a background job, which ignores SIGINT and SIGQUIT.
  */
 const apart = (setsid: string) => `
 if ${quote(setsid)} --fork true 2>/dev/null; then apart() { exec ${quote(setsid)} --fork "$@"; }
@@ -45,7 +45,7 @@ export class Starter {
     this.#options = options;
   }
 
-  /** Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim ended before. */
+  /** Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first. */
   begin(beginning: Beginning): Promise<void> {
     const { id } = beginning;
     const { input } = this.#open();
@@ -58,7 +58,7 @@ export class Starter {
       const failed = (reason: string) =>
         settle(() => reject(new RuntimeFailure("launch-failed", `the task's shim failed: ${reason}`)))();
       const timer = this.#options.clock.after(SHIM_START_TIMEOUT_MS, () =>
-        failed("it did not begin in time"),
+        failed("it did not start in time"),
       );
       this.#pending.set(id, { timer, begun: settle(resolve), failed });
       input.write(this.#line(beginning));
@@ -72,7 +72,7 @@ export class Starter {
 
   #line({ id, script, sandbox }: Beginning): string {
     const begin = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>stdout 2>>stderr`;
-    // What the agent said last before it died is not begun: the next agent may have given it up.
+    // Skip launches that were queued when the agent crashed, because the restarted agent may have abandoned them.
     return `kill -0 ${process.pid} && { (${begin}) || echo "ended ${id} $?" >&${SHIM_WORDS_FD}; }\n`;
   }
 
@@ -91,17 +91,20 @@ export class Starter {
     const [word, id = "", code = ""] = line.split(" ");
     const pending = this.#pending.get(id);
     if (word === "ready") pending?.begun();
-    else if (pending !== undefined) pending.failed(`it ended with ${code}, see the task's stderr`);
+    else if (pending !== undefined) pending.failed(`it exited with ${code}, see the task's stderr`);
     else this.#options.onEnded(id);
   }
 
-  /** Somebody has killed the shell: what it was told last may not have been begun. What has been says so yet. */
+  /**
+   * Handles a killed shell. Its last launches may not have started; those that did can still report during the grace
+   * period.
+   */
   #lose(shell: StandingShell): void {
     if (this.#shell !== shell) return;
     this.#shell = null;
     const left = [...this.#pending.values()];
     this.#options.clock.after(SHIM_RECOVERY_GRACE_MS, () => {
-      for (const { failed } of left) failed("the shell that was to begin it has ended");
+      for (const { failed } of left) failed("the helper shell exited before starting it");
     });
   }
 }

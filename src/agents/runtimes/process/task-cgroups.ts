@@ -1,11 +1,11 @@
-// The cgroups of process tasks: which hierarchies this agent may use, and removing a task's cgroups once they empty.
+// Finds the cgroup hierarchies that the process runtime may use, and removes a task's cgroups once they are empty.
 import type { Clock, Tracer } from "../../../kernel/ports.ts";
 import type { Hierarchy } from "../cgroup-mounts.ts";
 import { detectHierarchies, prepareParent, removeCgroups } from "../cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 
-/** Those in which the folder above the tasks' cgroups can be made. Says once what is not permitted. */
+/** Returns the hierarchies in which the parent cgroup can be created, and logs a warning for each of the others. */
 export async function usableHierarchies(parent: string, tracer: Tracer): Promise<readonly Hierarchy[]> {
   const usable: Hierarchy[] = [];
   for (const hierarchy of await detectHierarchies()) {
@@ -21,7 +21,7 @@ export async function usableHierarchies(parent: string, tracer: Tracer): Promise
   return usable;
 }
 
-/** A cgroup is busy for a moment after its last process has ended. */
+/** Retries, because a cgroup stays busy briefly after its last process exits. */
 export async function removeTaskCgroups(
   cgroups: readonly string[],
   clock: Clock,

@@ -1,4 +1,4 @@
-// The system's programs that the shim is made of, found once.
+// Locates the system programs that the shim uses, once at startup.
 
 import { readFileSync } from "node:fs";
 import { RuntimeFailure } from "../../runtime.ts";
@@ -9,15 +9,15 @@ import { findProgram } from "../programs.ts";
 export interface Tools {
   readonly setsid: string;
   readonly env: string;
-  /** Absent on systems without util-linux; then tasks cannot have another user than the agent's. */
+  /** Undefined without util-linux. Tasks then cannot run as another user. */
   readonly setpriv: string | undefined;
-  /** The same; then tasks cannot have limits of their own. */
+  /** Undefined without util-linux. Tasks then cannot set rlimits. */
   readonly prlimit: string | undefined;
-  /** Name of the agent's user, if it has one. */
+  /** The name of the agent's user, if it has one. */
   readonly own: string | undefined;
 }
 
-/** Rejects with a RuntimeFailure if one that every task needs is missing. */
+/** Rejects with a RuntimeFailure if a required program is missing. */
 export async function findTools(): Promise<Tools> {
   const find = (name: string) => findProgram(name, undefined, "/", undefined);
   const [shell, setsid, env, setpriv, prlimit] = await Promise.all([
@@ -36,11 +36,11 @@ export async function findTools(): Promise<Tools> {
   return { setsid, env, setpriv, prlimit, own: ownName() };
 }
 
-/** The program, with its arguments, that sets the limits and becomes the next. */
+/** Returns the prlimit command prefix that sets the rlimits. */
 export function limiterOf({ rlimits = [] }: LinuxWishes, { prlimit }: Tools): readonly string[] {
   if (rlimits.length === 0) return [];
   if (prlimit === undefined) {
-    throw new RuntimeFailure("launch-failed", "limits need prlimit: install the package util-linux");
+    throw new RuntimeFailure("launch-failed", "rlimits require prlimit: install the package util-linux");
   }
   const nameOf = (type: string) => type.replace("RLIMIT_", "").toLowerCase();
   return [prlimit, ...rlimits.map(({ type, soft, hard }) => `--${nameOf(type)}=${soft}:${hard}`)];
@@ -51,7 +51,7 @@ export interface Identity {
   readonly setpriv: string;
 }
 
-/** Whom the task is to become; undefined for the agent's own user. Rejects with a RuntimeFailure. */
+/** Returns the user to switch to, or undefined for the agent's own user. Rejects with a RuntimeFailure. */
 export async function findIdentity(user: string | undefined, tools: Tools): Promise<Identity | undefined> {
   if (user === undefined || user === tools.own) return undefined;
   const account = findAccount(user, readAccounts("/etc/passwd"), readAccounts("/etc/group"));

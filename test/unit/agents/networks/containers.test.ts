@@ -1,4 +1,4 @@
-// Containers with a network of their own in the life of an agent.
+// How the agent handles containers with their own network namespace.
 import { expect, test } from "vitest";
 import type { ContainerInfo } from "../../../../src/contract/types.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
@@ -7,7 +7,7 @@ import { commandTask, FRAMEWORK, framework, Rig, runCommand } from "../rig/rig.t
 const container: ContainerInfo = { type: "MESOS", network_infos: [{ name: "web", groups: ["g"] }] };
 const address = { protocol: "IPv4", ip_address: "10.1.0.2" };
 
-test("statuses tell the addresses, also after a restart of the agent; the network goes with the container", async () => {
+test("reports IP addresses in statuses, also after an agent restart, and removes the network with the container", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run", { container }));
@@ -34,7 +34,7 @@ test("statuses tell the addresses, also after a restart of the agent; the networ
   expect(rig.networks.joined.size).toBe(0);
 });
 
-test("without its network a task does not start, and is told why", async () => {
+test("fails a task with the reason if its network cannot be set up", async () => {
   const rig = new Rig();
   await rig.startAgent();
   rig.networks.fault = "there is no CNI network";
@@ -44,7 +44,7 @@ test("without its network a task does not start, and is told why", async () => {
   expect(rig.machine.launched).toEqual([]);
 });
 
-test("the tasks of a group have the network of their pod, which goes when the last of them has ended", async () => {
+test("a task group shares its pod's network, which is removed after the last task finishes", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const executor = { executor_id: { value: "pod" }, type: "DEFAULT", container } as const;
@@ -61,7 +61,7 @@ test("the tasks of a group have the network of their pod, which goes when the la
   expect(rig.networks.joined.size).toBe(0);
 });
 
-test("a container that is to share a network which is gone does not make it anew, for nobody would take it away", async () => {
+test("does not recreate a shared network that was already removed, because it would leak", async () => {
   const rig = new Rig();
   await rig.startAgent();
   const executor = { executor_id: { value: "pod" }, type: "DEFAULT", container } as const;

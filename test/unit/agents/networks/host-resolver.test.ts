@@ -3,7 +3,7 @@ import { hostNetworkResolvConf } from "../../../../src/agents/networks/host-reso
 
 const OF_HOST = "search corp.example\nnameserver 192.0.2.1\n";
 
-test("a container on the host's network always has a name server that outlives the agent", () => {
+test("a container on the host network always has a name server that outlives the agent", () => {
   expect(hostNetworkResolvConf(OF_HOST, ["127.53.0.1"])).toBe(
     "search corp.example\nnameserver 127.53.0.1\nnameserver 192.0.2.1\n",
   );

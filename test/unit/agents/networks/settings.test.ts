@@ -1,4 +1,4 @@
-// What operators write: network configurations, a subnet, name servers.
+// Parsing of CNI configurations and results, the bridge subnet and default DNS settings.
 import { describe, expect, test } from "vitest";
 import { readConfiguration } from "../../../../src/agents/networks/configurations.ts";
 import { defaultDnsOf, parseDefaultDns } from "../../../../src/agents/networks/default-dns.ts";
@@ -8,7 +8,7 @@ import { addressesIn, dnsIn } from "../../../../src/agents/networks/results.ts";
 const read = (whole: object) => readConfiguration(JSON.stringify(whole));
 
 describe("a network configuration", () => {
-  test("is one plugin or a list of them, of all versions that it names, the newest first", () => {
+  test("accepts a single plugin or a list, and sorts its versions newest first", () => {
     const one = read({ name: "old", type: "bridge", bridge: "br0" });
     expect(one).toMatchObject({ versions: ["0.1.0"], plugins: [{ type: "bridge", bridge: "br0" }] });
     const plugins = [{ type: "bridge" }, { type: "portmap" }];
@@ -21,7 +21,7 @@ describe("a network configuration", () => {
     expect(list).toEqual({ name: "new", versions: ["1.0.0", "0.4.0", "0.3.1"], plugins });
   });
 
-  test("is refused with the reason", () => {
+  test("is rejected with the reason if invalid", () => {
     expect(() => read({ type: "bridge" })).toThrow("name");
     expect(() => read({ name: "x", type: "../bridge" })).toThrow("type");
     expect(() => read({ name: "x", cniVersion: "2.0.0", type: "bridge" })).toThrow("2.0.0");
@@ -29,7 +29,7 @@ describe("a network configuration", () => {
   });
 });
 
-test("a plugin's result tells addresses and servers in the form of any version", () => {
+test("reads addresses and name servers from a CNI result of any version", () => {
   const told = { protocol: "IPv4", ip_address: "10.1.0.2" };
   expect(addressesIn({ ips: [{ address: "10.1.0.2/16" }, { address: "fd00::2/64" }] })).toEqual([
     told,
@@ -44,7 +44,7 @@ test("a plugin's result tells addresses and servers in the form of any version",
   expect(dnsIn({ dns: { nameservers: ["10.1.0.1"] } })?.nameservers).toEqual(["10.1.0.1"]);
 });
 
-test("a subnet has a prefix that leaves room, and routes are read as the kernel writes them", () => {
+test("validates a subnet's prefix length and parses the kernel's routing table", () => {
   expect(parseSubnet(" 10.1.2.3/16 ")).toEqual({ address: 10 * 2 ** 24 + 2 ** 16, prefix: 16 });
   for (const text of ["10.1.2.3", "10.1.2.300/16", "10.0.0.0/30", "fd00::/64"]) {
     expect(() => parseSubnet(text)).toThrow(text);
@@ -56,7 +56,7 @@ test("a subnet has a prefix that leaves room, and routes are read as the kernel 
   ]);
 });
 
-test("name servers are those of the network's own row, or of the row for all", () => {
+test("uses the network's own DNS entry, or else the fallback entry", () => {
   const row = (mode: string, server: string, name?: string) => ({
     network_mode: mode,
     ...(name === undefined ? {} : { network_name: name }),

@@ -1,4 +1,4 @@
-// Which network a container asks for, in Mesos' and in Docker's words.
+// Conversion of MESOS and DOCKER ContainerInfo to a network spec.
 import { describe, expect, test } from "vitest";
 import { networkAsked } from "../../../../src/agents/networks/wishes.ts";
 import type { ContainerInfo, ContainerInfoDockerInfo, Resource } from "../../../../src/contract/types.ts";
@@ -16,14 +16,14 @@ describe("Mesos containers", () => {
     network_infos,
   });
 
-  test("have the host's network unless an entry has a name; entries without one do not count beside it", () => {
+  test("use the host network unless an entry has a name, and then ignore unnamed entries", () => {
     expect(networkAsked(undefined, [])).toEqual({ faults: [] });
     expect(networkAsked(mesos({}), [])).toEqual({ faults: [] });
     expect(names(mesos({ name: "a" }, {}, { name: "b" }))).toEqual(["a", "b"]);
     expect(names(mesos({ name: "none" }))).toEqual([]);
   });
 
-  test("what cannot be is refused: one network twice, ports without a network, ports that are none", () => {
+  test("cannot have a duplicate network, port mappings without a network, or invalid ports", () => {
     const faults = (...infos: NonNullable<ContainerInfo["network_infos"]>) =>
       networkAsked(mesos(...infos), []).faults.join();
     expect(faults({ name: "a" }, { name: "a" })).toContain('"a" twice');
@@ -44,7 +44,7 @@ describe("Docker containers", () => {
     ...more,
   });
 
-  test("have one network: by DockerInfo.network, or by the parameter net, which counts for more", () => {
+  test("have one network, from DockerInfo.network or the net parameter, which takes precedence", () => {
     const net = (value: string) => ({ parameters: [{ key: "net", value }] });
     const network_infos = [{ name: "mine" }];
     expect(names(docker({}, { network_infos }))).toBeUndefined();
@@ -57,7 +57,7 @@ describe("Docker containers", () => {
     expect(networkAsked(docker(net("container:other")), []).faults).toHaveLength(1);
   });
 
-  test("publish ports that their task has, and only on a network of their own", () => {
+  test("can map only ports in the task's resources, and only with their own network", () => {
     const asked = (network: "BRIDGE" | "HOST", host_port: number) =>
       networkAsked(docker({ network, port_mappings: [{ ...web, host_port }] }), ports);
     expect(asked("BRIDGE", 31_001).network?.networks[0]?.info.port_mappings).toHaveLength(1);
@@ -65,7 +65,7 @@ describe("Docker containers", () => {
     expect(asked("HOST", 31_001).faults).toHaveLength(1);
   });
 
-  test("a host name belongs to a network of its own", () => {
+  test("a hostname applies only to a container with its own network", () => {
     expect(networkAsked(docker({}, { hostname: "web-1" }), [])).toEqual({ faults: [] });
     expect(networkAsked(docker({ network: "BRIDGE" }, { hostname: "web-1" }), []).network?.hostname).toBe(
       "web-1",

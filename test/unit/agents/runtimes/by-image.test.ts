@@ -1,4 +1,5 @@
-// Which of an agent's two runtimes is asked for a container: containerd's calls are dear, and plain processes may end by the thousand.
+// Routing of calls to the right runtime. containerd calls are expensive, and thousands of plain processes can exit at
+// once.
 import { expect, test } from "vitest";
 import type { ContainerSpec, Runtime } from "../../../../src/agents/runtime.ts";
 import { runtimeByImage } from "../../../../src/agents/runtimes/by-image.ts";
@@ -14,7 +15,7 @@ const specOf = (id: string, image?: string): ContainerSpec => ({
   ...(image === undefined ? {} : { image }),
 });
 
-/** @param found by `recover` */
+/** @param found the IDs that `recover` finds */
 function runtimeOf(name: "containerd" | "process", asked: string[], found: readonly string[]): Runtime {
   const ask = (what: string) => async (id: ContainerId) => void asked.push(`${name} ${what} ${id}`);
   return {
@@ -30,7 +31,7 @@ function runtimeOf(name: "containerd" | "process", asked: string[], found: reado
   };
 }
 
-test("a container is signalled and removed where it was launched or found; of an unknown one either may have something", async () => {
+test("signals and removes a known container in its own runtime, and an unknown one in both", async () => {
   const asked: string[] = [];
   const runtime = runtimeByImage(
     runtimeOf("containerd", asked, ["found-image"]),

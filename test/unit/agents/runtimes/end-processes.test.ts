@@ -1,4 +1,4 @@
-// Who is signalled when a task is to end: its own processes, wherever they are, and nobody who has got the id of one.
+// Terminating a task signals all its processes, and never a process that has reused one of their PIDs.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -26,7 +26,7 @@ afterEach(async () => {
   await rm(cgroup, { recursive: true });
 });
 
-test("ids that others get while the machine is looked through are left alone", async () => {
+test("does not signal PIDs that are reused during the /proc scan", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), `${command.pid}\n`);
   const [own, others] = [{ ...command }, `${Number(command.startTicks) + 1}`];
   class Slow extends ProcessTable {
@@ -41,7 +41,7 @@ test("ids that others get while the machine is looked through are left alone", a
   expect(await ending, "the first signal that it got").toEqual([null, "SIGTERM"]);
 });
 
-test("a command that has moved itself to another cgroup is asked to end, too", async () => {
+test("sends SIGTERM to a command that has moved to another cgroup", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), "");
   await askToEnd({ command, cgroups: [cgroup], table: new ProcessTable() });
   child.kill("SIGKILL");

@@ -1,4 +1,4 @@
-// How often tasks are looked at that just run: each look reads several files, and there may be thousands of tasks.
+// How often running tasks are inspected. Each inspection reads several files, and there can be thousands of tasks.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ function begin(hasShim: Watched["hasShim"]): void {
   watch = watchExit({ folder, look, hasShim, onError }, clock);
 }
 
-test("a task whose end will be told is left alone until then", async () => {
+test("does not poll a task whose exit will be reported", async () => {
   begin(null);
   await clock.advance(HOUR_MS);
   expect(looks).toBe(1);
@@ -47,7 +47,7 @@ test("a task whose end will be told is left alone until then", async () => {
   expect(looks).toBe(2);
 });
 
-test("an adopted one is looked at when its shim is gone, and once a minute for the case that its id is another's", async () => {
+test("inspects a recovered task when its shim exits, and once a minute in case the PID was reused", async () => {
   let there = true;
   begin(() => there);
   await clock.advance(HOUR_MS);
@@ -60,7 +60,7 @@ test("an adopted one is looked at when its shim is gone, and once a minute for t
   expect(looks).toBe(before + 1);
 });
 
-test("one that has lost its shim is looked at all the time, for nobody tells of its end", async () => {
+test("polls a task without a shim continuously", async () => {
   sight = "without-shim";
   begin(null);
   await clock.advance(10_000);

@@ -1,4 +1,4 @@
-// What the process runtime keeps of a container: its folder goes whole, whatever is in it.
+// The process runtime's on-disk container records.
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { openBookkeeping } from "../../../../src/agents/runtimes/process/bookkee
 import { present } from "../../../../src/kernel/assert.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 
-test("a container's folder is made once, read back, and removed with all that is in it", async () => {
+test("creates a container's directory once, reads it back and removes it with all its contents", async () => {
   const directory = await mkdtemp(join(tmpdir(), "books-"));
   const books = await openBookkeeping(directory);
   const record = { version: 1, bootId: "b", cgroups: ["/c"] } as const;
@@ -27,7 +27,7 @@ test("a container's folder is made once, read back, and removed with all that is
   await rm(directory, { recursive: true });
 });
 
-test("the shim is whoever has its id and was there when the command began", async () => {
+test("identifies the shim by its PID and a start time no later than the command's", async () => {
   const directory = await mkdtemp(join(tmpdir(), "books-"));
   const books = await openBookkeeping(directory);
   const id = asId<ContainerId>("c");

@@ -1,10 +1,10 @@
-// Who belongs to a session, for many who ask at once.
+// Session membership lookups with many concurrent callers.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { ProcessTable } from "../../../../src/agents/runtimes/proc.ts";
 
-test("each who asks hears of the processes that were there when it asked", async () => {
+test("each caller sees the processes that existed at the time of its call", async () => {
   const table = new ProcessTable();
   const before = table.sessionMembers(0);
   const children = [1, 2].map(() => spawn("sleep", ["600"], { detached: true, stdio: "ignore" }));

@@ -24,22 +24,22 @@ describe("shimScript", () => {
     environment: { PATH: "/bin", "a.b": "c", PWD: "/x" },
     argv: ["/bin/echo", "hi there"],
   };
-  test("is a script that the shell understands", () => {
+  test("is valid shell syntax", () => {
     expect(() => execFileSync("/bin/sh", ["-n", "-c", shimScript(options)])).not.toThrow();
   });
-  test("sets by env what a shell would swallow or change, and the rest itself", () => {
+  test("sets shell-reserved variables through env and exports the rest", () => {
     const script = shimScript(options);
     expect(script).toContain("export PATH='/bin'\n");
     expect(script).toContain(
       "exec '/usr/bin/setsid' '/usr/bin/env' 'a.b=c' 'PWD=/x' '/bin/echo' 'hi there'\n",
     );
   });
-  test("becomes another user with that user's groups", () => {
+  test("switches to another user with that user's groups", () => {
     const account = { uid: 7, gid: 8, groups: [8, 9] };
     const script = shimScript({ ...options, environment: {}, become: { setpriv: "/sp", account } });
     expect(script).toContain("'/sp' '--reuid=7' '--regid=8' '--groups=8,9' '--' '/bin/echo'");
   });
-  test("quote gives the shell any text unchanged", () => {
+  test("quote passes any string through the shell unchanged", () => {
     const text = fc.string({ unit: "grapheme", maxLength: 40 }).filter((value) => !value.includes("\0"));
     fc.assert(
       fc.property(fc.array(text, { maxLength: 20 }), (words) => {
@@ -51,7 +51,7 @@ describe("shimScript", () => {
   });
 });
 
-test("a task writes into files of its own, and by no link into others", async () => {
+test("writes a task's output to its own files and does not follow symlinks", async () => {
   const sandbox = await mkdtemp(join(tmpdir(), "output-"));
   await symlink(join(sandbox, "other"), join(sandbox, "stdout"));
   const starter = new Starter({ setsid: "setsid", clock: nodeClock, onEnded: () => undefined });
@@ -62,10 +62,10 @@ test("a task writes into files of its own, and by no link into others", async ()
   await rm(sandbox, { recursive: true });
 });
 
-test("what a starter has begun counts, though somebody kills its shell at that moment", async () => {
+test("a launch succeeds even if the helper shell is killed while starting the shim", async () => {
   const sandbox = await mkdtemp(join(tmpdir(), "starter-"));
   const [setsid, script] = [join(sandbox, "setsid"), join(sandbox, "run.sh")];
-  // But for the trial its parent is the shell.
+  // Except during the feature probe, its parent is the shell.
   const kill = `[ "$2" = true ] || { echo "$PPID" >shell; kill -s KILL "$PPID"; }`;
   await writeFile(setsid, `#!/bin/sh\n${kill}\nexec setsid "$@"\n`, { mode: 0o700 });
   const starter = new Starter({ setsid, clock: nodeClock, onEnded: () => undefined });
@@ -80,9 +80,9 @@ test("what a starter has begun counts, though somebody kills its shell at that m
   await rm(sandbox, { recursive: true });
 });
 
-describe("files of the shim", () => {
+describe("shim files", () => {
   const stat = (pid: number) => `${pid} (sh) S 1 ${pid} ${pid} 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 5${pid} 0 0`;
-  test("started holds the command and the shim, once it is whole", () => {
+  test("started identifies the command and the shim once it is complete", () => {
     const text = `${stat(12)}\n${stat(11)}\n`;
     expect(parseStarted(text)).toEqual({
       command: { pid: 12, startTicks: "512" },
@@ -92,13 +92,13 @@ describe("files of the shim", () => {
     expect(parseStarted("")).toBeUndefined();
     expect(parseStarted(undefined)).toBeUndefined();
   });
-  test("exit holds a code", () => {
+  test("exit contains the exit code", () => {
     expect(parseExit("137\n")).toBe(137);
     for (const text of ["137", "", "x\n", undefined]) expect(parseExit(text)).toBeUndefined();
   });
 });
 
-describe("checkSpec", () => {
+describe("assertValidSpec", () => {
   const good: ContainerSpec = {
     id: asId("a-1"),
     argv: ["true"],
@@ -107,7 +107,7 @@ describe("checkSpec", () => {
     sandboxMount: "/m",
     limits: { cpuMillis: 0, cpuHard: false, memoryBytes: 0 },
   };
-  test("accepts what can run", () => {
+  test("accepts a valid spec", () => {
     expect(() => checkSpec(good)).not.toThrow();
   });
   test.each<[string, Partial<ContainerSpec>]>([
@@ -117,7 +117,7 @@ describe("checkSpec", () => {
     ["a variable name with =", { environment: { "A=B": "" } }],
     ["a NUL byte", { argv: ["a\0b"] }],
     ["an endless command", { argv: ["x".repeat(2_000_000)] }],
-  ])("refuses %s", (_title, change) => {
+  ])("rejects %s", (_title, change) => {
     expect(() => checkSpec({ ...good, ...change })).toThrow(
       expect.objectContaining({ code: "launch-failed" }),
     );

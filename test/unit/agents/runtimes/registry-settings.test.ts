@@ -1,4 +1,4 @@
-// What is asked where, and with which login: references, containerd's hosts.toml and Docker's config.json.
+// Registry endpoints and credentials: image references, containerd's hosts.toml and Docker's config.json.
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -31,7 +31,7 @@ describe("references", () => {
   ])("%s", (text, parts) => expect(parse(text)).toEqual(parts));
 
   test.each([
-    ["Busybox", "lower case"],
+    ["Busybox", "lowercase"],
     ["host:5000/", "repository"],
     ["host:5000/../x", "repository"],
     ["a b/c", "repository"],
@@ -39,7 +39,7 @@ describe("references", () => {
     ["app:a/b?c", "registry"],
     ["app@sha256:abc", "digest"],
     ["evil@host:1/app", "registry"],
-  ])("%s is refused, and says which part is wrong", (text, part) => {
+  ])("rejects %s and names the invalid part", (text, part) => {
     expect(() => parse(text)).toThrow(part);
   });
 });
@@ -52,13 +52,13 @@ describe("hosts.toml", () => {
   const urls = async (registry: string) =>
     (await endpointsOf(registry, folder)).map(({ url, resolves, pulls }) => [url, resolves, pulls]);
 
-  test("without one: HTTPS, plain HTTP on this machine, Docker Hub by its own address", async () => {
+  test("defaults to HTTPS, to HTTP for loopback addresses, and to Docker Hub's API host", async () => {
     expect(await urls("reg.example:5000")).toEqual([["https://reg.example:5000/v2", true, true]]);
     expect(await urls("localhost:5000")).toEqual([["http://localhost:5000/v2", true, true]]);
     expect(await urls("docker.io")).toEqual([["https://registry-1.docker.io/v2", true, true]]);
   });
 
-  test("mirrors come in their order, the server last; what each may and needs is its own", async () => {
+  test("lists mirrors in order and the server last, each with its own capabilities and settings", async () => {
     await writeFile(join(folder, "ca.pem"), "authority");
     await write(
       "mirrored.example_5000_",
@@ -86,7 +86,7 @@ describe("hosts.toml", () => {
     expect(third?.headers).toEqual({ "x-name": ["1", "2"] });
   });
 
-  test("the registry itself is the server if none is named; _default is for all others", async () => {
+  test("defaults the server to the registry itself, and applies _default to other registries", async () => {
     await write("plain.example", `[host."http://mirror.example"]`);
     expect((await urls("plain.example")).at(-1)?.[0]).toBe("https://plain.example/v2");
     const others = join(folder, "others");
@@ -99,10 +99,10 @@ describe("hosts.toml", () => {
 
   test.each([
     ["server = ", "hosts.toml"],
-    ["server = 5", '"server" is no text'],
+    ["server = 5", '"server" must be a string'],
     ['capabilities = ["fly"]', 'unknown capability "fly"'],
     ['ca = "missing.pem"', "missing.pem"],
-  ])("%s is refused with the name of the file", async (text, reason) => {
+  ])("rejects %s and names the file", async (text, reason) => {
     await write("bad.example", text);
     await expect(endpointsOf("bad.example", folder)).rejects.toThrow(reason);
     await expect(endpointsOf("bad.example", folder)).rejects.toThrow(join("bad.example", "hosts.toml"));
@@ -113,7 +113,7 @@ describe("Docker's config.json", () => {
   const auth = Buffer.from("me:pass:word").toString("base64");
   const password = { kind: "password", user: "me", password: "pass:word" };
 
-  test("has logins by host or address, Docker Hub's under any of its names", async () => {
+  test("finds credentials by host or URL, and Docker Hub's under any of its names", async () => {
     const config = JSON.stringify({
       auths: {
         "reg.example:5000": { auth },
@@ -129,7 +129,7 @@ describe("Docker's config.json", () => {
     expect(await credentialsFor("empty.example", config)).toBeNull();
   });
 
-  test("is looked for where Docker has it; one that is named must be there", async () => {
+  test("defaults to Docker's location, and must exist if set explicitly", async () => {
     vi.stubEnv("DOCKER_CONFIG", folder);
     expect(await credentialsFor("reg.example", null)).toBeNull();
     await writeFile(join(folder, "config.json"), JSON.stringify({ auths: { "reg.example": { auth } } }));
@@ -138,13 +138,13 @@ describe("Docker's config.json", () => {
     await expect(credentialsFor("reg.example", join(folder, "none.json"))).rejects.toThrow("none.json");
   });
 
-  test("a broken one is named, not quoted", async () => {
+  test("is named but not quoted in the error if it is invalid", async () => {
     await writeFile(join(folder, "broken.json"), '{"auths": secret');
     const asked = credentialsFor("reg.example", join(folder, "broken.json"));
-    await expect(asked).rejects.toThrow(/broken\.json is not JSON$/);
+    await expect(asked).rejects.toThrow(/broken\.json is not valid JSON$/);
   });
 
-  test("may name a program that has them", async () => {
+  test("can name a credential helper", async () => {
     const program = join(folder, "docker-credential-tepuitest");
     const answer = '{"ServerURL": "x", "Username": "me", "Secret": "pass:word"}';
     await writeFile(program, `#!/bin/sh\n[ "$1 $(cat)" = "get reg.example" ] && echo '${answer}'\n`);
@@ -168,4 +168,4 @@ test.each([
     },
   ],
   ["Negotiate", null],
-])("the challenge %s", (header, challenge) => expect(readChallenge(header)).toEqual(challenge));
+])("parses the challenge %s", (header, challenge) => expect(readChallenge(header)).toEqual(challenge));

@@ -1,4 +1,4 @@
-// A repository that behaves as registries do on bad days: it wants tokens, redirects, breaks off, falls silent, lies.
+// Pulls from misbehaving registries: token authentication, redirects, dropped connections, stalls and wrong content.
 import { createHash } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -56,7 +56,7 @@ function blobOf(bytes: Uint8Array) {
 const manifest = Buffer.from('{"schemaVersion": 2}');
 const layer = Buffer.from("0123456789".repeat(30_000));
 
-test("a token is bought with the password, which no other server gets to see", async () => {
+test("exchanges the password for a token and sends it to no other server", async () => {
   const seen: string[] = [];
   const storage = await serve((request, response) => {
     seen.push(`storage ${request.headers.authorization}`);
@@ -89,7 +89,7 @@ test("a token is bought with the password, which no other server gets to see", a
 test.each([
   ["with ranges", true],
   ["without", false],
-])("a download that breaks off goes on where it was, on servers %s", async (_title, hasRanges) => {
+])("resumes an interrupted download on servers %s", async (_title, hasRanges) => {
   const ranges: (string | undefined)[] = [];
   const registry = await serve((request, response) => {
     const { range } = request.headers;
@@ -108,7 +108,7 @@ test.each([
   expect(ranges).toEqual([undefined, "bytes=100000-", "bytes=200000-"]);
 });
 
-test("a server that falls silent is asked again", async () => {
+test("retries a request that stalls", async () => {
   let asked = 0;
   const events = new EventEmitter();
   const silent = once(events, "silent");
@@ -132,7 +132,7 @@ test("a server that falls silent is asked again", async () => {
   }
 });
 
-test("mirrors are asked first; what they do not have, or have wrong, comes from the next", async () => {
+test("tries mirrors first and falls back if their content is missing or wrong", async () => {
   const asked: string[] = [];
   const empty = await serve((request, response) => {
     asked.push(`empty ${request.url}`);
@@ -153,7 +153,7 @@ test("mirrors are asked first; what they do not have, or have wrong, comes from 
   expect(asked[0]).toBe("empty /v2/a/b/manifests/1?ns=reg.example");
 });
 
-test("HTTPS: the authority that hosts.toml names is believed, others are not, unless it says so", async () => {
+test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless skip_verify is set", async () => {
   const authority = await makeAuthority(folder, "authority");
   const paths = await authority.issue("localhost", ["localhost"]);
   const [cert, key] = await Promise.all([readFile(paths.cert), readFile(paths.key)]);
@@ -174,35 +174,47 @@ test("HTTPS: the authority that hosts.toml names is believed, others are not, un
 test.each<[title: string, answer: Serve, reason: string]>([
   ["no such tag", (_, response) => void response.writeHead(404).end(), 'has no tag "1" of a/b'],
   [
-    "no login",
+    "missing credentials",
     (_, response) => void response.writeHead(401, { "www-authenticate": "Basic" }).end(),
-    "wants a login",
+    "requires authentication",
   ],
   [
     "forbidden",
     (_, response) => void response.writeHead(403).end('{"errors": [{"message": "not yours"}]}'),
-    "does not allow it: not yours",
+    "denied access: not yours",
   ],
-  ["a web page", (_, response) => void response.end("<html>"), "is no image"],
-  ["an old image", (_, response) => void response.end('{"schemaVersion": 1}'), "old format"],
-  ["too much", (_, response) => void response.end(Buffer.alloc(MAX_IMAGE_DOCUMENT_BYTES + 1)), "more than"],
+  ["an HTML response", (_, response) => void response.end("<html>"), "invalid manifest"],
   [
-    "a circle",
-    (request, response) => void response.writeHead(302, { location: request.url ?? "" }).end(),
-    "redirects without end",
+    "a schema 1 manifest",
+    (_, response) => void response.end('{"schemaVersion": 1}'),
+    "obsolete Docker schema 1",
   ],
-  ["a trap", (_, response) => void response.writeHead(302, { location: "file:///x" }).end(), "no address"],
-])("%s: the message says so, with the host", async (_title, answer, reason) => {
+  [
+    "an oversized manifest",
+    (_, response) => void response.end(Buffer.alloc(MAX_IMAGE_DOCUMENT_BYTES + 1)),
+    "more than",
+  ],
+  [
+    "a redirect loop",
+    (request, response) => void response.writeHead(302, { location: request.url ?? "" }).end(),
+    "too many redirects",
+  ],
+  [
+    "a redirect to a file URL",
+    (_, response) => void response.writeHead(302, { location: "file:///x" }).end(),
+    "invalid URL",
+  ],
+])("%s: the error states the cause and the host", async (_title, answer, reason) => {
   const registry = await serve(answer);
   const resolved = (await open(registry)).resolve();
   await expect(resolved).rejects.toThrow(reason);
   await expect(resolved).rejects.toThrow(registry);
 });
 
-test("a registry that is not there: the message names host and cause", async () => {
+test("the error for an unreachable registry states the host and the cause", async () => {
   const registry = await serve(() => undefined);
   await new Promise((resolve) => servers[0]?.close(resolve));
   await expect((await open(registry)).resolve()).rejects.toThrow(
-    new RegExp(`no connection to ${registry}: .*ECONNREFUSED`),
+    new RegExp(`cannot connect to ${registry}: .*ECONNREFUSED`),
   );
 });

@@ -1,4 +1,4 @@
-// Where the cgroups of a container are, as the kernel tells it of one of its processes; the runtimes' own suite measures.
+// Finding a container's cgroups from /proc/<pid>/cgroup. The runtime test suite covers the measurements.
 import { expect, test } from "vitest";
 import { parseCgroupMounts } from "../../../../src/agents/runtimes/cgroup-mounts.ts";
 import { cgroupsIn } from "../../../../src/agents/runtimes/statistics.ts";
@@ -9,7 +9,7 @@ const OLD = parseCgroupMounts(`
 27 24 0:24 / /sys/fs/cgroup/pids rw - cgroup cgroup rw,pids`);
 const UNIFIED = parseCgroupMounts("25 24 0:22 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw");
 
-test("each controller of version 1 has a folder; one that is the agent's own does not count", () => {
+test("finds a directory for each v1 controller and ignores the agent's own cgroups", () => {
   const text = "4:pids:/agent.service\n3:memory:/tepui/k/c1\n2:cpu,cpuacct:/tepui/k/c1\n";
   expect([...cgroupsIn(text, OLD, "c1")]).toEqual([
     ["memory", "/sys/fs/cgroup/memory/tepui/k/c1"],
@@ -18,7 +18,7 @@ test("each controller of version 1 has a folder; one that is the agent's own doe
   ]);
 });
 
-test("a container in a pod is found below it, without the folders that it has made itself", () => {
+test("finds a container under its pod and ignores cgroups that it created itself", () => {
   const text = "0::/docker/x/tepui/k/pod/c1/inner/leaf\n";
   expect([...cgroupsIn(text, UNIFIED, "c1")]).toEqual([["", "/sys/fs/cgroup/tepui/k/pod/c1"]]);
   expect([...cgroupsIn(text, UNIFIED, "pod")]).toEqual([["", "/sys/fs/cgroup/tepui/k/pod"]]);

@@ -36,7 +36,7 @@ describe("findAccount", () => {
 describe("findHierarchies", () => {
   const v1 = (name: string) =>
     `32 31 0:29 / /sys/fs/cgroup/${name} rw,relatime shared:9 - cgroup cgroup rw,${name}`;
-  test("takes each controller of version 1 from its own tree, beside an empty version 2", () => {
+  test("finds each v1 controller in its own hierarchy next to an empty v2 hierarchy", () => {
     const mounts = ["22 1 8:1 / / rw - ext4 /dev/sda rw", v1("cpu"), v1("pids"), v1("memory")];
     const hybrid = [...mounts, "41 31 0:38 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw"].join("\n");
     expect(findHierarchies(hybrid, () => "hugetlb\n")).toEqual([
@@ -45,13 +45,13 @@ describe("findHierarchies", () => {
       { version: 1, mount: "/sys/fs/cgroup/memory", controllers: ["memory"] },
     ]);
   });
-  test("takes all from version 2, and undoes the kernel's escapes in the path", () => {
+  test("finds all controllers in v2 and unescapes the mount path", () => {
     const mountinfo = "41 31 0:38 / /sys/fs/my\\040cgroup rw - cgroup2 cgroup2 rw,nsdelegate";
     expect(findHierarchies(mountinfo, () => "cpuset cpu io memory pids\n")).toEqual([
       { version: 2, mount: "/sys/fs/my cgroup", controllers: ["cpu", "memory", "pids"] },
     ]);
   });
-  test("finds nothing where there is nothing", () => {
+  test("returns nothing without cgroup mounts", () => {
     expect(findHierarchies("", () => "")).toEqual([]);
   });
 });
@@ -79,7 +79,7 @@ describe("cgroup settings", () => {
       "memory.oom.group=1",
     ]);
   });
-  test("a hard limit of its own, a soft one, and processes", () => {
+  test("sets a separate hard limit, a soft limit and a process limit", () => {
     const all = { ...both, controllers: ["cpu", "memory", "pids"] } as const;
     const wishes = { ...limits, cpuQuotaMillis: 3000, softMemoryBytes: 512, pids: 9 };
     const written = settingsFor({ ...all, version: 2 }, wishes).map(({ file, value }) => `${file}=${value}`);
@@ -89,11 +89,11 @@ describe("cgroup settings", () => {
     const unsaid = settingsFor({ ...all, version: 1 }, limits);
     expect(unsaid).toContainEqual({ file: "pids.max", value: `${CONTAINER_PIDS_MAX}`, optional: false });
   });
-  test("no limit writes nothing, a soft one no quota", () => {
+  test("writes nothing without limits, and no quota for a soft limit", () => {
     expect(lines(1, { cpuMillis: 0, cpuHard: true, memoryBytes: 0 })).toEqual([]);
     expect(lines(2, { cpuMillis: 1000, cpuHard: false, memoryBytes: 0 })).toEqual(["cpu.weight=39"]);
   });
-  test("stays within what the kernel takes", () => {
+  test("clamps values to the kernel's ranges", () => {
     expect([cpuShares(1), cpuShares(1e9)]).toEqual([2, 262_144]);
     expect([cpuWeight(2), cpuWeight(262_144)]).toEqual([1, 10_000]);
     expect(cpuQuotaUs(1)).toBe(1000);

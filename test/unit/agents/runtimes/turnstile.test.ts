@@ -1,8 +1,8 @@
-// Many programs to begin, and an event loop that turns between two of them.
+// Spawns are spread over event-loop ticks.
 import { expect, test } from "vitest";
 import { Turnstile } from "../../../../src/agents/runtimes/turnstile.ts";
 
-test("no two pass in one turn of the event loop", async () => {
+test("lets only one caller pass per event-loop tick", async () => {
   const turnstile = new Turnstile();
   let turn = 0;
   let isDone = false;

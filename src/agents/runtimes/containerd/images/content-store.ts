@@ -1,4 +1,4 @@
-// Blobs in containerd's content store.
+// Reads and writes blobs in containerd's content store.
 import { randomUUID } from "node:crypto";
 import { BLOB_CHUNK_BYTES } from "../../limits.ts";
 import { type Connection, ignoreNotFound, isAlreadyThere, isNotFound } from "../connection.ts";
@@ -14,15 +14,15 @@ import {
   writeContent,
 } from "../methods.ts";
 
-/** Room for everything of an order to write but its data. */
+/** Maximum encoded size of a write request, excluding its data. */
 const ORDER_BYTES_MAX = 512;
-/** Number 6, with its length before it. */
+/** Protobuf tag for field 6, length-delimited. */
 const DATA_FIELD = 0x32;
 
-/** Fills the target with the bytes of a blob that begin there. */
+/** Fills `target` with the blob's bytes starting at `offset`. */
 export type BlobSource = (target: Uint8Array, offset: number) => Promise<void>;
 
-/** The whole blob, whose size the caller has checked. Rejects with a ServiceError if it is not there. */
+/** Reads a blob into memory; the caller must check its size first. Rejects with a ServiceError if it does not exist. */
 export async function readWholeBlob(connection: Connection, blob: Descriptor): Promise<Uint8Array> {
   const stream = connection.readStream(readContent, { digest: blob.digest, offset: 0, size: blob.size });
   const chunks: Uint8Array[] = [];
@@ -30,7 +30,7 @@ export async function readWholeBlob(connection: Connection, blob: Descriptor): P
   return Buffer.concat(chunks);
 }
 
-/** Writes the blob unless it is there; in both cases it is under the lease and has the labels afterwards. */
+/** Writes the blob unless it already exists. Either way, adds it to the lease and sets the labels. */
 export async function storeBlob(
   connection: Connection,
   lease: string,
@@ -48,7 +48,7 @@ export async function storeBlob(
   await labelBlob(connection, blob.digest, labels);
 }
 
-/** Sets these labels and keeps others. */
+/** Sets the given labels and leaves others unchanged. */
 export async function labelBlob(connection: Connection, digest: string, labels: Labels): Promise<void> {
   const paths = Object.keys(labels).map((name) => `labels.${name}`);
   if (paths.length === 0) return;
@@ -65,7 +65,7 @@ async function hasBlob(connection: Connection, digest: string): Promise<boolean>
   }
 }
 
-/** The next chunk is on its way while its reader is busy with this one; the one after that takes the place of this. */
+/** Prefetches the next chunk while the consumer handles the current one, alternating between the buffers. */
 async function* readAhead(source: BlobSource, from: number, to: number, places: readonly ChunkMessage[]) {
   const read = async (offset: number): Promise<Uint8Array> => {
     const place = places[(offset / BLOB_CHUNK_BYTES) % places.length] as ChunkMessage;
@@ -78,19 +78,19 @@ async function* readAhead(source: BlobSource, from: number, to: number, places: 
     for (let offset = from; next !== null; offset += BLOB_CHUNK_BYTES) {
       const message = await next;
       next = offset + BLOB_CHUNK_BYTES < to ? read(offset + BLOB_CHUNK_BYTES) : null;
-      // A failure is told when its turn comes.
+      // The error is thrown when the chunk is awaited.
       next?.catch(() => undefined);
       yield message;
     }
   } finally {
-    // Whoever gives up closes the source, which nothing may read then.
+    // Wait for the pending read, because the caller closes the source after it aborts.
     await next?.catch(() => undefined);
   }
 }
 
 /**
- * The order to write a chunk, with the chunk itself at its end. It is made again in the same place: what is allocated for each chunk of
- * a large image keeps the garbage collector busier than the download keeps the agent.
+ * A reusable buffer for an encoded write request, with the chunk as its last field. Allocating per chunk would cost
+ * more in garbage collection than the download of a large image itself.
  */
 class ChunkMessage {
   readonly #connection: Connection;
@@ -107,7 +107,7 @@ class ChunkMessage {
     this.#bytes = Buffer.allocUnsafe(ORDER_BYTES_MAX + longest);
   }
 
-  /** To be filled before the message is asked for. */
+  /** The region to fill before calling `message`. */
   data(length: number): Uint8Array {
     return this.#bytes.subarray(ORDER_BYTES_MAX, ORDER_BYTES_MAX + length);
   }
@@ -126,12 +126,12 @@ class ChunkMessage {
   }
 }
 
-/** As protobuf writes a length. */
+/** Protobuf varint encoding. */
 function varint(value: number): readonly number[] {
   return value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
 }
 
-/** Chunk by chunk, each answered before the next; containerd checks the digest when it commits. */
+/** Sends one chunk at a time and waits for each response. containerd verifies the digest on commit. */
 async function writeBlob(
   connection: Connection,
   lease: string,
@@ -141,7 +141,7 @@ async function writeBlob(
 ): Promise<"written" | "there-already"> {
   const ref = `tepui-${randomUUID()}`;
   const stream = connection.duplexStream(writeContent, { lease });
-  // A stream may break while no answer is waited for; the next exchange is to hear of it.
+  // The stream can fail between requests. The next exchange then throws the error.
   const broken = new Promise<never>((_resolve, reject) => stream.on("error", reject));
   broken.catch(() => undefined);
   const exchange = async (request: WriteContent | Uint8Array): Promise<{ readonly offset: number }> => {
@@ -151,7 +151,7 @@ async function writeBlob(
   };
   const common = { ref, total: blob.size, expected: blob.digest };
   try {
-    // It is whole from the start if another namespace has it.
+    // The blob is already complete if another namespace has it.
     const { offset: known } = await exchange({ ...common, action: "STAT" });
     const places = [0, 1].map(
       () => new ChunkMessage(connection, common, Math.min(BLOB_CHUNK_BYTES, blob.size)),
@@ -161,7 +161,7 @@ async function writeBlob(
     await exchange({ ...common, action: "COMMIT", offset: blob.size, labels });
     return "written";
   } catch (error) {
-    // Another import may have committed the same blob meanwhile.
+    // A concurrent import may have committed the same blob.
     if (isAlreadyThere(error)) return "there-already";
     await ignoreNotFound(connection.call(abortContent, { ref }));
     throw error;

@@ -1,5 +1,4 @@
-// Has the image of a task ready in containerd: one that is there already, an archive of this machine, or one pulled from a
-// registry.
+// Makes a task's image available in containerd: uses a cached image, imports a local archive or pulls from a registry.
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
@@ -22,17 +21,17 @@ import { unpack, withLease } from "./unpack.ts";
 export interface ReadyImage {
   /** Name of the image in containerd. */
   readonly name: string;
-  /** Snapshot on which containers' own snapshots are prepared. */
+  /** The parent of the containers' snapshots. */
   readonly snapshot: string;
   readonly settings: ImageSettings;
 }
 
 export interface ImageStore {
   /**
-   * Rejects with a RuntimeFailure or a ServiceError. Calls for the same image at the same time share the work.
-   * @param aside what waits for a registry is done in it
-   * @param tell hears in words how a pull goes
-   * @param logins text of a Docker configuration that counts instead of the agent's
+   * Rejects with a RuntimeFailure or a ServiceError. Concurrent calls for the same image are deduplicated.
+   * @param aside wraps the work that waits for a registry
+   * @param report receives pull progress messages
+   * @param logins contents of a Docker config.json that replaces the agent's
    */
   ensure(
     image: string,
@@ -41,13 +40,16 @@ export interface ImageStore {
     tell?: Tell,
     logins?: string,
   ): Promise<ReadyImage>;
-  /** Removes those that nothing uses. @returns their names */
+  /**
+   * Removes unused images.
+   * @returns their names
+   */
   prune(excluded: readonly string[]): Promise<readonly string[]>;
-  /** Breaks off what is being pulled. */
+  /** Aborts all pulls in progress. */
   close(): void;
 }
 
-/** Go's names of processor architectures, where they differ from Node's. */
+/** Maps Node's architecture names to GOARCH where they differ. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 
 export function createImageStore(
@@ -75,7 +77,7 @@ export function createImageStore(
       pullImage(connection, snapshotter, platform, name, settings, closing.signal, progress.of(name));
     await slots.run(() => pulling(name, pull));
     const image = await find(name);
-    if (image === undefined) throw notFound(name, "it was removed from containerd while it was pulled");
+    if (image === undefined) throw notFound(name, "the image was removed from containerd during the pull");
     return image;
   });
   return {
@@ -97,7 +99,7 @@ export function createImageStore(
   };
 }
 
-/** Callers with the same word at the same time get the same promise. */
+/** Concurrent calls with the same key share one promise. */
 function shared<T>(work: (word: string) => Promise<T>): (word: string) => Promise<T> {
   const running = new Map<string, Promise<T>>();
   return (word) => {
@@ -114,7 +116,7 @@ async function pulling(name: string, pull: () => Promise<void>): Promise<void> {
     if (isStatus(error, status.FAILED_PRECONDITION)) {
       throw notFound(
         name,
-        `what the registry sends is not what its manifest says: ${(error as ServiceError).details}`,
+        `the content from the registry does not match the manifest: ${(error as ServiceError).details}`,
         error,
       );
     }
@@ -123,7 +125,7 @@ async function pulling(name: string, pull: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Undefined if containerd does not have it, or not the whole of it. */
+/** Returns undefined if the image is missing or incomplete in containerd. */
 async function ensureReference(
   connection: Connection,
   snapshotter: string,
@@ -142,8 +144,8 @@ async function ensureReference(
 }
 
 /**
- * An archive's image is named by its digest, not by the name written in the archive: two archives may claim one name.
- * @param known image names of archives that were imported, by path, size and time of change
+ * An imported image is named by its digest, because two archives may contain the same image name.
+ * @param known names of imported images, keyed by the archive's path, size, mtime and inode
  */
 async function ensureArchive(
   connection: Connection,
@@ -163,7 +165,7 @@ async function ensureArchive(
     const name = `tepui.archive/${archive.content.manifest.digest.replace(":", "/")}:imported`;
     const image =
       (await find(name)) ?? (await importArchive(connection, archive, name).then(() => find(name)));
-    if (image === undefined) throw notFound(path, "it was removed from containerd while it was imported");
+    if (image === undefined) throw notFound(path, "the image was removed from containerd during the import");
     known.set(version, name);
     return image;
   } finally {
@@ -186,7 +188,7 @@ async function importArchive(connection: Connection, archive: ImageArchive, name
     close: () => undefined,
   });
   await withLease(connection, async (lease) => {
-    // The name stands for the manifest: the indexes above it are the archive's.
+    // The image name points directly to the manifest, so the archive's indexes are not stored.
     await storeImage(connection, lease, { ...archive.content, indexes: [] }, open);
     const image = { name, target: archive.content.manifest };
     await ignoreAlreadyThere(connection.call(createImage, { image }));
@@ -202,7 +204,10 @@ async function findImage(connection: Connection, name: string): Promise<Descript
   }
 }
 
-/** What is wrong with the image itself; errors of containerd stay what they are. */
+/**
+ * Wraps an error about the image itself and returns containerd's errors unchanged. Task diagnosis matches on the
+ * message prefix.
+ */
 function unusable(name: string, error: unknown): unknown {
   if (!(error instanceof Error) || "details" in error) return error;
   const text = `cannot use the image ${name}: ${error.message}`;

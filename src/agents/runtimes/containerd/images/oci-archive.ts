@@ -1,5 +1,5 @@
-// An image archive on disk: a tar with an OCI image layout (`oci-layout`, `index.json`, `blobs/sha256/…`), as `docker
-// save`, `skopeo`, `buildah` and `ctr image export` write it.
+// Reads a tar archive in the OCI image layout (`oci-layout`, `index.json`, `blobs/sha256/…`), as written by `docker
+// save`, `skopeo`, `buildah` and `ctr image export`.
 import { type FileHandle, open } from "node:fs/promises";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../limits.ts";
 import type { Descriptor } from "../methods.ts";
@@ -15,12 +15,12 @@ import { indexTar, readExactly } from "./tar-index.ts";
 
 export interface ImageArchive {
   readonly content: ImageContent;
-  /** Bytes of a blob of the archive. */
+  /** Reads a byte range of a blob. */
   read(blob: Descriptor, offset: number, length: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
 
-/** Rejects with an Error that says what is wrong; errors of the file system keep their code. */
+/** Rejects if the archive is invalid. File system errors keep their code. */
 export async function openArchive(path: string, platform: Platform): Promise<ImageArchive> {
   const file = await open(path, "r");
   try {
@@ -35,12 +35,12 @@ async function readArchive(file: FileHandle, platform: Platform): Promise<ImageA
   const entries = await indexTar(file);
   const index = entries.get("index.json");
   if (index === undefined || index.size > MAX_IMAGE_DOCUMENT_BYTES) {
-    throw new Error("there is no index.json in it; only archives in the OCI layout can be run");
+    throw new Error("the archive has no index.json; only the OCI image layout is supported");
   }
   const blobOf = (blob: Descriptor) => {
     const entry = entries.get(`blobs/${blob.digest.replace(":", "/")}`);
     if (entry === undefined || entry.size !== blob.size)
-      throw new Error(`the blob ${blob.digest} is not in it`);
+      throw new Error(`the blob ${blob.digest} is missing from the archive`);
     return entry;
   };
   const read = async (blob: Descriptor, offset: number, length: number) =>

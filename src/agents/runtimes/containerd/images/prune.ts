@@ -1,4 +1,4 @@
-// Removes images that nothing uses; containerd's garbage collection then frees their content and snapshots.
+// Removes unused images. containerd's garbage collector then frees their content and snapshots.
 import type { Connection } from "../connection.ts";
 import { ignoreNotFound } from "../connection.ts";
 import { deleteImage, type ListedContainer, listImages, streamContainers } from "../methods.ts";
@@ -6,19 +6,22 @@ import { isArchivePath, normalizeReference } from "./reference.ts";
 
 export interface PruneOptions {
   readonly connection: Connection;
-  /** References as tasks name them. */
+  /** Image references, in the form that tasks use. */
   readonly excluded: readonly string[];
-  /** A container may be about to be made of it. */
+  /** Whether a container may be about to be created from the image. */
   readonly isRecent: (image: string) => boolean;
 }
 
-/** Those of all containers of the namespace stay, whoever has made them. @returns the names of what went */
+/**
+ * Keeps the images of all containers in the namespace, including those of other clients.
+ * @returns the names of the removed images
+ */
 export async function pruneImages({
   connection,
   excluded,
   isRecent,
 }: PruneOptions): Promise<readonly string[]> {
-  // First the images: one that comes after that is not looked at.
+  // List images before containers, so that an image added in between is not pruned.
   const { images } = await connection.call(listImages, { filters: [] });
   const kept = new Set(excluded.filter((name) => !isArchivePath(name)).map(normalizeReference));
   for await (const message of connection.readStream(streamContainers, { filters: [] })) {
@@ -26,7 +29,7 @@ export async function pruneImages({
   }
   const unused = images.map(({ name }) => name).filter((name) => !kept.has(name) && !isRecent(name));
   for (const [i, name] of unused.entries()) {
-    // The last one waits for the collection of all.
+    // The last deletion waits for garbage collection.
     await ignoreNotFound(connection.call(deleteImage, { name, sync: i === unused.length - 1 }));
   }
   return unused;

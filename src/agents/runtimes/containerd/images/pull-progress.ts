@@ -1,4 +1,4 @@
-// What is told of a pull while it lasts, to everybody who waits for the same image.
+// Reports the progress of a pull to every launch that is waiting for the image.
 import type { Descriptor } from "../methods.ts";
 import type { BlobSource } from "./content-store.ts";
 
@@ -10,7 +10,7 @@ export type Tell = (line: string) => void;
 export class PullProgress {
   readonly #waiting = new Map<string, Set<Tell>>();
 
-  /** While the work lasts, `tell` hears of the image's pull. */
+  /** Sends the image's pull progress to `report` while `work` runs. */
   async during<T>(name: string, tell: Tell, work: () => Promise<T>): Promise<T> {
     const others = this.#waiting.get(name) ?? new Set();
     this.#waiting.set(name, others.add(tell));
@@ -36,7 +36,10 @@ export class PullProgress {
 }
 
 export interface PullTeller {
-  /** Gives a source that counts what comes out of another one. @param layers all that may have to come */
+  /**
+   * Returns a wrapper that counts the bytes read from a source.
+   * @param layers all layers that may need to be downloaded
+   */
   downloads(layers: readonly Descriptor[]): (source: BlobSource) => BlobSource;
   done(): void;
 }

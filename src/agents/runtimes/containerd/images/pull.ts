@@ -1,5 +1,5 @@
-// Brings an image from a registry into containerd, unpacks it, and gives it its name there. What containerd has already is not
-// downloaded again.
+// Pulls an image from a registry into containerd, unpacks it and tags it. Blobs that containerd already has are not
+// downloaded.
 import { PULL_LEASE_MS } from "../../limits.ts";
 import { type Connection, isAlreadyThere } from "../connection.ts";
 import { createImage, type Descriptor, updateImage } from "../methods.ts";
@@ -11,8 +11,8 @@ import { type OpenBlob, storeImage } from "./store-image.ts";
 import { tieSnapshots, unpackLayers, withLease } from "./unpack.ts";
 
 /**
- * Rejects with an Error that names the cause, or a ServiceError of containerd.
- * @param name as `normalizeReference` gives it
+ * Rejects with an Error that states the cause, or with a ServiceError from containerd.
+ * @param name a result of `normalizeReference`
  */
 export async function pullImage(
   connection: Connection,
@@ -40,7 +40,8 @@ export async function pullImage(
   };
   const store = async (lease: string): Promise<void> => {
     let isUnpacked = false;
-    // A layer is unpacked while those above it are downloaded. What is wrong with one shows again when the image is used.
+    // Unpack each layer while later layers download. An unpack error is ignored here, because it recurs when the image
+    // is used.
     await storeImage(connection, lease, content, open, async (stored) => {
       isUnpacked = await unpackLayers(connection, snapshotter, lease, content, stored).then(
         () => true,
@@ -60,7 +61,7 @@ function inMemory(bytes: Uint8Array): OpenBlob {
   return { read, close: () => undefined };
 }
 
-/** A name that is there stands for the new image from now on. */
+/** Creates the image name, or points an existing name to the new target. */
 async function nameImage(connection: Connection, name: string, target: Descriptor): Promise<void> {
   try {
     await connection.call(createImage, { image: { name, target } });

@@ -1,11 +1,13 @@
-// Image references: the short form that people write, the full one under which containerd keeps an image, and what a
-// registry is asked for.
+// Normalizes short image references to containerd's fully qualified form, and parses them for registry requests.
 
 const DEFAULT_REGISTRY = "docker.io";
 const DEFAULT_OWNER = "library";
 const DEFAULT_TAG = "latest";
 
-/** `busybox` is docker.io/library/busybox:latest; a first part with a dot or colon, or `localhost`, is a registry. */
+/**
+ * `busybox` becomes docker.io/library/busybox:latest. The first component is a registry if it has a dot or colon, or is
+ * `localhost`.
+ */
 export function normalizeReference(reference: string): string {
   const slash = reference.indexOf("/");
   const first = slash < 0 ? "" : reference.slice(0, slash);
@@ -19,7 +21,7 @@ export function normalizeReference(reference: string): string {
     : `${registry}/${path}:${DEFAULT_TAG}`;
 }
 
-/** An absolute path is an archive on this host, anything else a reference. */
+/** An absolute path refers to an archive on this host. Anything else is an image reference. */
 export function isArchivePath(image: string): boolean {
   return image.startsWith("/");
 }
@@ -28,7 +30,7 @@ export interface Reference {
   /** `host` or `host:port`. */
   readonly registry: string;
   readonly repository: string;
-  /** Null where there is a digest, which says it all. */
+  /** Null if there is a digest, which takes precedence. */
   readonly tag: string | null;
   readonly digest: string | null;
 }
@@ -39,7 +41,10 @@ const TAG = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const REPOSITORY_CHARACTERS_MAX = 255;
 
-/** @param name as `normalizeReference` gives it. Throws an Error that says which part is wrong. */
+/**
+ * @param name a result of `normalizeReference`
+ * @throws Error that names the invalid part
+ */
 export function parseReference(name: string): Reference {
   const slash = name.indexOf("/");
   const registry = name.slice(0, slash);
@@ -49,12 +54,12 @@ export function parseReference(name: string): Reference {
   const colon = path.indexOf(":");
   const repository = colon < 0 ? path : path.slice(0, colon);
   const tag = colon < 0 ? null : path.slice(colon + 1);
-  if (!REGISTRY.test(registry)) throw new Error(`"${registry}" cannot be the address of a registry`);
+  if (!REGISTRY.test(registry)) throw new Error(`"${registry}" is not a valid registry address`);
   if (!REPOSITORY.test(repository) || repository.length > REPOSITORY_CHARACTERS_MAX) {
-    const hint = repository === repository.toLowerCase() ? "" : " (it must be in lower case)";
-    throw new Error(`"${repository}" cannot be the name of a repository${hint}`);
+    const hint = repository === repository.toLowerCase() ? "" : " (it must be lowercase)";
+    throw new Error(`"${repository}" is not a valid repository name${hint}`);
   }
-  if (tag !== null && !TAG.test(tag)) throw new Error(`"${tag}" cannot be a tag`);
-  if (digest !== null && !DIGEST.test(digest)) throw new Error(`"${digest}" is no sha256 digest`);
+  if (tag !== null && !TAG.test(tag)) throw new Error(`"${tag}" is not a valid tag`);
+  if (digest !== null && !DIGEST.test(digest)) throw new Error(`"${digest}" is not a sha256 digest`);
   return { registry, repository, tag: digest === null ? tag : null, digest };
 }

@@ -1,5 +1,5 @@
-// Puts the parts of an image into containerd's content store, each with the labels by which garbage collection finds what
-// belongs to it. The caller holds a lease, and names the image when all is there.
+// Writes an image's blobs to containerd's content store, with the reference labels for garbage collection. The caller
+// holds a lease and creates the image name afterwards.
 import { LAYERS_AT_ONCE_MAX } from "../../limits.ts";
 import { Slots } from "../../slots.ts";
 import type { Connection } from "../connection.ts";
@@ -15,8 +15,8 @@ export interface OpenBlob {
 const REFERENCE = "containerd.io/gc.ref.content";
 
 /**
- * @param open gives a blob that containerd has not
- * @param meanwhile is done while layers are on their way; it can wait for each, by its digest
+ * @param open opens a blob that containerd does not have yet
+ * @param meanwhile runs while the layers are being stored, and can wait for a layer by digest
  */
 export async function storeImage(
   connection: Connection,
@@ -44,12 +44,13 @@ export async function storeImage(
   const path = [...indexes, manifest];
   for (const [i, index] of [...indexes.entries()].reverse()) {
     const next = path[i + 1] ?? manifest;
-    // Others may have tied other platforms' manifests to it, by their numbers.
+    // Use a label derived from the digest, because other clients may use numbered labels for other platforms'
+    // manifests.
     await store(index, { [`${REFERENCE}.m.${next.digest.slice(-12)}`]: next.digest });
   }
 }
 
-/** Rejects with the first failure, when nothing is under way any more: the lease ends with the caller's work. */
+/** Waits for all promises before rejecting with the first error, because the caller then releases the lease. */
 async function allEnded(works: readonly Promise<void>[]): Promise<void> {
   const results = await Promise.allSettled(works);
   const failed = results.find((result) => result.status === "rejected");

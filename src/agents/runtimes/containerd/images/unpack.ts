@@ -1,5 +1,5 @@
-// Turns an image's layers into snapshots, each on top of the one below, under the names that containerd's own tools use:
-// an image that was unpacked by them need not be unpacked again, and the other way round.
+// Unpacks an image's layers into a chain of snapshots. They have the same names as those of containerd's own tools, so
+// an image is unpacked only once.
 import { randomUUID } from "node:crypto";
 import { APPLY_TIMEOUT_MS, IMPORT_LEASE_MS } from "../../limits.ts";
 import { type Connection, ignoreAlreadyThere, ignoreNotFound, isNotFound } from "../connection.ts";
@@ -17,8 +17,8 @@ import { labelBlob } from "./content-store.ts";
 import { chainIds, type ImageContent } from "./documents.ts";
 
 /**
- * Runs the work under a lease: what it creates is not collected before all of it is tied to an image.
- * @param longestMs after which containerd drops the lease, should nobody do so
+ * Runs `work` under a lease, which protects new resources from garbage collection until an image references them.
+ * @param ttlMs when containerd expires the lease if it was not deleted
  */
 export async function withLease<T>(
   connection: Connection,
@@ -35,7 +35,10 @@ export async function withLease<T>(
   }
 }
 
-/** Makes sure that the snapshot of the whole image exists. @returns its name */
+/**
+ * Ensures that the snapshot of the complete image exists.
+ * @returns its name
+ */
 export async function unpack(
   connection: Connection,
   snapshotter: string,
@@ -51,7 +54,7 @@ export async function unpack(
   return top;
 }
 
-/** @param stored resolves when containerd has the layer of that digest, which may be on its way */
+/** @param stored resolves when the layer with that digest is in the content store */
 export async function unpackLayers(
   connection: Connection,
   snapshotter: string,
@@ -69,7 +72,7 @@ export async function unpackLayers(
   }
 }
 
-/** Garbage collection follows this label from the image's configuration to its snapshots. */
+/** Sets the garbage collection label that links the image's config to its snapshots. */
 export async function tieSnapshots(
   connection: Connection,
   snapshotter: string,

@@ -1,5 +1,5 @@
-// What a registry wants to see before it answers: a password, or a token that another server gives for it. Says what to
-// send after an answer 401.
+// Registry authentication: builds the Authorization header for a 401 challenge, with basic auth or a bearer token from
+// a token server.
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Credentials } from "./docker-config.ts";
 import type { TlsSettings } from "./endpoints.ts";
@@ -11,7 +11,7 @@ export interface Challenge {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** Of a header `www-authenticate`: a token is preferred to a password. Null if neither is wanted. */
+/** Parses a WWW-Authenticate header, preferring Bearer to Basic. Returns null if it offers neither. */
 export function readChallenge(header: string): Challenge | null {
   const bearer = /(?:^|,)\s*bearer\s+(.*)$/is.exec(header)?.[1];
   if (bearer !== undefined) return { scheme: "bearer", parameters: parametersOf(bearer) };
@@ -24,7 +24,7 @@ function parametersOf(text: string): Record<string, string> {
 }
 
 export interface Asker {
-  /** Address of the registry that asks. */
+  /** URL of the registry that sent the challenge. */
   readonly url: string;
   readonly repository: string;
   readonly credentials: Credentials | null;
@@ -32,7 +32,7 @@ export interface Asker {
   readonly signal: AbortSignal;
 }
 
-/** The header `authorization`; null if there is nothing to send. Rejects with a RegistryFailure. */
+/** Returns the Authorization header value, or null if no suitable credentials exist. Rejects with a RegistryFailure. */
 export async function authorize(challenge: Challenge, asker: Asker): Promise<string | null> {
   const { credentials } = asker;
   if (credentials?.kind === "bearer") return `Bearer ${credentials.token}`;
@@ -48,10 +48,10 @@ async function fetchToken(parameters: Challenge["parameters"], asker: Asker): Pr
   const { realm = "", service, scope = `repository:${asker.repository}:pull` } = parameters;
   const { credentials, tls, signal } = asker;
   if (!URL.canParse(realm))
-    throw new RegistryFailure(`${hostOf(asker.url)} names no server for tokens`, false);
+    throw new RegistryFailure(`${hostOf(asker.url)} sent no valid token server URL (realm)`, false);
   const url = new URL(realm);
   if (credentials !== null && url.protocol !== "https:" && asker.url.startsWith("https:")) {
-    throw new RegistryFailure(`${url.host} would get the password without encryption`, false);
+    throw new RegistryFailure(`refusing to send credentials to ${url.host} without TLS`, false);
   }
   const wanted = new URLSearchParams({ ...(service === undefined ? {} : { service }), scope });
   const common = { url: url.href, tls, signal, headers: {} };
@@ -69,12 +69,15 @@ async function readToken(question: Parameters<typeof ask>[0]): Promise<string> {
   const host = hostOf(question.url);
   const { status, body } = await ask(question);
   const text = await body.whole(REGISTRY_TEXT_BYTES_MAX);
-  if (status === 401 || status === 403) throw new RegistryFailure(`${host} does not accept the login`, false);
+  if (status === 401 || status === 403) throw new RegistryFailure(`${host} rejected the credentials`, false);
   if (status !== 200 || text === null) {
-    throw new RegistryFailure(`${host} gives no token (status ${status})`, status >= 500 || status === 429);
+    throw new RegistryFailure(
+      `${host} returned no token (status ${status})`,
+      status >= 500 || status === 429,
+    );
   }
   const { token, access_token: other } = JSON.parse(text.toString("utf8"));
   const found: unknown = token ?? other;
-  if (typeof found !== "string") throw new RegistryFailure(`${host} gives no token`, false);
+  if (typeof found !== "string") throw new RegistryFailure(`${host} returned no token`, false);
   return found;
 }

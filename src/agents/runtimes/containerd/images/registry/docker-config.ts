@@ -1,5 +1,5 @@
-// Credentials for registries, from Docker's config.json: written there by `docker login`, or held by a helper program
-// that the file names.
+// Reads registry credentials from Docker's config.json, as written by `docker login`, or from a credential helper that
+// it names.
 import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
@@ -8,21 +8,20 @@ import { CREDENTIAL_HELPER_MS } from "../../../limits.ts";
 
 export type Credentials =
   | { readonly kind: "password"; readonly user: string; readonly password: string }
-  /** Buys tokens for requests. */
+  /** A refresh token, which is exchanged for bearer tokens. */
   | { readonly kind: "identity"; readonly token: string }
-  /** Is the token of requests. */
+  /** A token that is sent as is. */
   | { readonly kind: "bearer"; readonly token: string };
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Names under which people log in to Docker Hub, and under which it is asked. */
+/** Docker Hub's login and API host names. */
 const DOCKER_HUB = new Set(["docker.io", "index.docker.io", "registry-1.docker.io"]);
 const DOCKER_HUB_KEY = "https://index.docker.io/v1/";
 
 /**
- * Null if there are none for the host.
- * @param setting path of the file, or its text; null: where Docker has it, which need not be there
- * Rejects with an Error that names the file.
+ * Returns null if the host has no credentials. Rejects with an Error that names the file.
+ * @param setting the file's path or contents; null for Docker's default path, which need not exist
  */
 export async function credentialsFor(host: string, setting: string | null): Promise<Credentials | null> {
   const config = await readConfig(setting);
@@ -49,16 +48,16 @@ async function readConfig(setting: string | null): Promise<Json> {
   }
 }
 
-/** What is wrong is not quoted: it may be a password. */
+/** The parse error is omitted because it could quote a password. */
 function parseConfig(text: string, name: string): Json {
   try {
     return objectOf(JSON.parse(text));
   } catch {
-    throw new Error(`${name} is not JSON`);
+    throw new Error(`${name} is not valid JSON`);
   }
 }
 
-/** Keys are hosts, or addresses with a scheme and a path. */
+/** A key is a host name, or a URL with a scheme and path. */
 function isFor(key: string, host: string): boolean {
   const named = key.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
   return named === host || (DOCKER_HUB.has(named) && DOCKER_HUB.has(host));
@@ -76,7 +75,10 @@ function credentialsIn(entry: Json): Credentials | null {
   return { kind: "password", user: decoded.slice(0, colon), password: decoded.slice(colon + 1) };
 }
 
-/** The protocol of `docker-credential-…`: the address on its input, JSON on its output; it fails if it has none. */
+/**
+ * The credential helper protocol: the address on stdin, JSON on stdout, and a nonzero exit code if there are no
+ * credentials.
+ */
 async function askHelper(name: string, address: string): Promise<Credentials | null> {
   const program = `docker-credential-${name}`;
   const child = spawn(program, ["get"], {
@@ -85,7 +87,7 @@ async function askHelper(name: string, address: string): Promise<Credentials | n
   });
   const output: Buffer[] = [];
   child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
-  // One that ends without reading is judged by its answer.
+  // Ignore EPIPE: if the helper exits without reading its input, the exit code and output decide.
   child.stdin.on("error", () => undefined);
   child.stdin.end(address);
   const code = await new Promise((resolve, reject) => {

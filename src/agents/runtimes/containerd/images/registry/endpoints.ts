@@ -1,17 +1,17 @@
-// Where the images of a registry are asked for, and in which order: containerd's hosts.toml files, one folder a registry,
-// read as containerd reads them. They are read at each pull, so a change needs no restart.
+// Resolves a registry to its ordered list of endpoints using containerd's hosts.toml files, one directory per registry.
+// The files are read on every pull, so changes need no restart.
 import { access, readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parse } from "smol-toml";
 
 export interface Endpoint {
-  /** With the path up to `/v2`, without a slash at the end. */
+  /** Includes the path up to `/v2`, without a trailing slash. */
   readonly url: string;
-  /** `host` or `host:port`: by it credentials are found. */
+  /** `host` or `host:port`; the key for looking up credentials. */
   readonly host: string;
-  /** May say what a tag stands for. */
+  /** The "resolve" capability: can resolve a tag to a digest. */
   readonly resolves: boolean;
-  /** May give manifests and blobs by their digests. */
+  /** The "pull" capability: can serve manifests and blobs by digest. */
   readonly pulls: boolean;
   readonly tls: TlsSettings;
   readonly headers: Readonly<Record<string, readonly string[]>>;
@@ -19,7 +19,7 @@ export interface Endpoint {
 
 export interface TlsSettings {
   readonly rejectUnauthorized?: boolean;
-  /** Beside the certificates that Node knows. PEM. */
+  /** PEM certificates, added to Node's root certificates. */
   readonly ca?: readonly string[];
   readonly cert?: readonly string[];
   readonly key?: readonly string[];
@@ -30,9 +30,8 @@ type Table = Readonly<Record<string, unknown>>;
 const DOCKER_HUB = "registry-1.docker.io";
 
 /**
- * Mirrors first, then the registry's own server.
- * @param folder of containerd's `config_path`, such as /etc/containerd/certs.d; need not be there
- * Rejects with an Error that names the file and what is wrong in it.
+ * Returns the mirrors, followed by the registry's own server. Rejects with an Error that names the invalid file.
+ * @param dir containerd's `config_path`, such as /etc/containerd/certs.d; need not exist
  */
 export async function endpointsOf(registry: string, folder: string): Promise<readonly Endpoint[]> {
   const place = await folderOf(registry, folder);
@@ -45,7 +44,7 @@ export async function endpointsOf(registry: string, folder: string): Promise<rea
   }
 }
 
-/** Plain HTTP on this machine only. */
+/** Plain HTTP is the default only for loopback addresses. */
 function defaultServer(registry: string): string {
   if (registry === "docker.io") return `https://${DOCKER_HUB}`;
   return `${isLoopback(registry) ? "http" : "https"}://${registry}`;
@@ -55,7 +54,7 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/.test(host);
 }
 
-/** As containerd names them: a port `:5000` is `_5000_` or stays; `_default` is for registries without a folder. */
+/** Uses containerd's lookup order: `host_5000_`, `host:5000`, then `_default`. */
 async function folderOf(registry: string, folder: string): Promise<string | null> {
   const names = [registry.replace(/:(\d+)$/, "_$1_"), registry, "_default"];
   for (const name of names) {
@@ -87,7 +86,7 @@ async function readHosts(registry: string, file: Table, place: string): Promise<
 
 async function endpoint(address: string, settings: Table, place: string): Promise<Endpoint> {
   const full = /^https?:\/\//.test(address) ? address : `https://${address}`;
-  if (!URL.canParse(full)) throw new Error(`"${address}" is no address`);
+  if (!URL.canParse(full)) throw new Error(`"${address}" is not a valid URL`);
   const { protocol, host, pathname } = new URL(full);
   const path = pathname.replace(/\/+$/, "");
   const whole = settings.override_path === true || path.endsWith("/v2") ? path : `${path}/v2`;
@@ -125,12 +124,12 @@ async function tlsOf(settings: Table, place: string): Promise<TlsSettings> {
   };
 }
 
-/** A file with certificate and key, a list of such, or a list of pairs. */
+/** Accepts a combined certificate and key file, a list of such files, or a list of [certificate, key] pairs. */
 function clientPairs(value: unknown): readonly (readonly [cert: string, key: string])[] {
   const items = Array.isArray(value) ? value : [value];
   return items.map((item) => {
     const [cert, key = cert] = strings(item, "client");
-    if (cert === undefined || key === undefined) throw new Error('"client" names no file');
+    if (cert === undefined || key === undefined) throw new Error('"client" must specify a file');
     return [cert, key];
   });
 }
@@ -142,15 +141,15 @@ function headersOf(value: unknown): Readonly<Record<string, readonly string[]>> 
 
 function table(value: unknown, name: string): Table {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Table;
-  throw new Error(`"${name}" is no table`);
+  throw new Error(`"${name}" must be a table`);
 }
 
 function text(value: unknown, name: string): string {
   if (typeof value === "string") return value;
-  throw new Error(`"${name}" is no text`);
+  throw new Error(`"${name}" must be a string`);
 }
 
-/** One text, or a list of them. */
+/** Accepts a string or a list of strings. */
 function strings(value: unknown, name: string): readonly string[] {
   return Array.isArray(value) ? value.map((item) => text(item, name)) : [text(value, name)];
 }

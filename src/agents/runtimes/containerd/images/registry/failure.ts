@@ -1,7 +1,7 @@
-// Why a registry did not give what it was asked for, in words for the owner of the task.
+// A failed registry request. The message is shown to the task's owner.
 
 export class RegistryFailure extends Error {
-  /** The same question may be answered a little later. */
+  /** Whether a retry may succeed. */
   readonly passing: boolean;
 
   constructor(message: string, passing: boolean, options?: { cause?: unknown }) {

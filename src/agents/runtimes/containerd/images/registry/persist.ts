@@ -1,9 +1,9 @@
-// Tries again what may work a little later.
+// Retries registry requests with exponential backoff.
 import { setTimeout as pause } from "node:timers/promises";
 import { REGISTRY_ATTEMPTS_MAX, REGISTRY_RETRY_MS_MIN } from "../../../limits.ts";
 import { RegistryFailure } from "./failure.ts";
 
-/** Rejects with what the last attempt failed of, or the first that no repetition helps. */
+/** Rejects with the first permanent error, or with the error of the last attempt. */
 export async function persist<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {

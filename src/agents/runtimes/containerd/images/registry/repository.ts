@@ -1,5 +1,4 @@
-// The repository of an image wherever it can be had: mirrors and registry are asked in order, and what they give is held
-// against its digest and size.
+// Fetches an image's manifests and blobs. Tries the mirrors and the registry in order, and verifies digests and sizes.
 import { createHash } from "node:crypto";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../../limits.ts";
 import type { Descriptor } from "../../methods.ts";
@@ -13,18 +12,18 @@ import type { Answer, Body } from "./request.ts";
 import { Server } from "./server.ts";
 
 export interface RegistrySettings {
-  /** Folder of containerd's hosts.toml files. */
+  /** Directory of containerd's hosts.toml files. */
   readonly hostsFolder: string;
   /** See `credentialsFor`. */
   readonly dockerConfig: string | null;
 }
 
 export interface Repository {
-  /** What the reference stands for: an index or a manifest. Rejects with a RegistryFailure. */
+  /** Resolves the reference to an index or manifest. Rejects with a RegistryFailure. */
   resolve(): Promise<Resolved>;
-  /** An index, a manifest or a configuration. Rejects with a RegistryFailure. */
+  /** Fetches an index, manifest or config. Rejects with a RegistryFailure. */
   read(document: Descriptor): Promise<Uint8Array>;
-  /** Opened when it is read first; goes on where it broke off. */
+  /** Connects on the first read, and resumes after an interruption. */
   download(blob: Descriptor): Download;
 }
 
@@ -34,7 +33,7 @@ export interface Resolved {
 }
 
 export interface Download {
-  /** To be read from the beginning on, without gaps. */
+  /** Must be read sequentially from offset 0. */
   readonly read: BlobSource;
   close(): void;
 }
@@ -48,7 +47,7 @@ const MANIFEST_TYPES = [
   "application/vnd.docker.distribution.manifest.v2+json",
 ];
 
-/** Rejects with an Error if the settings of the registry's hosts cannot be read. */
+/** Rejects if the registry's hosts.toml cannot be read. */
 export async function openRepository(
   reference: Reference,
   settings: RegistrySettings,
@@ -69,7 +68,7 @@ export async function openRepository(
   };
 }
 
-/** Rejects with all their reasons. */
+/** Returns the first success. If all servers fail, rejects with their combined messages. */
 async function firstOf<T>(servers: readonly Server[], work: (server: Server) => Promise<T>): Promise<T> {
   const failures: RegistryFailure[] = [];
   for (const server of servers) {
@@ -81,7 +80,7 @@ async function firstOf<T>(servers: readonly Server[], work: (server: Server) => 
     }
   }
   if (failures.length === 0)
-    throw new RegistryFailure("no host in its hosts.toml may be asked for it", false);
+    throw new RegistryFailure("no host in the registry's hosts.toml has the required capability", false);
   const passing = failures.some((failure) => failure.passing);
   throw new RegistryFailure(failures.map(({ message }) => message).join("; "), passing);
 }
@@ -100,18 +99,18 @@ async function resolveAt(server: Server, { repository, tag, digest }: Reference)
   };
 }
 
-/** Some servers do not know the type of what they store: then the document tells it. */
+/** Some servers send a generic Content-Type. The media type is then taken from the document. */
 function typeOf(server: Server, answer: Answer, bytes: Buffer, what: string): string {
   const { host } = server.endpoint;
   let document: Record<string, unknown>;
   try {
     document = parseDocument(bytes);
   } catch {
-    throw new RegistryFailure(`what ${host} gives for the ${what} is no image`, false);
+    throw new RegistryFailure(`${host} returned an invalid manifest for the ${what}`, false);
   }
   if (document.schemaVersion === 1) {
     throw new RegistryFailure(
-      `${host} has the ${what} in Docker's old format 1 only; push it again with a newer tool`,
+      `${host} has the ${what} only in the obsolete Docker schema 1; push it again with a newer tool`,
       false,
     );
   }
@@ -135,26 +134,26 @@ async function readAt(server: Server, document: Descriptor): Promise<Uint8Array>
 async function wholeDocument(server: Server, answer: Answer, what: string): Promise<Buffer> {
   const bytes = await answer.body.whole(MAX_IMAGE_DOCUMENT_BYTES);
   if (bytes !== null) return bytes;
-  const text = `${server.endpoint.host} sends more than ${MAX_IMAGE_DOCUMENT_BYTES} bytes for the ${what}`;
+  const text = `${server.endpoint.host} returned more than ${MAX_IMAGE_DOCUMENT_BYTES} bytes for the ${what}`;
   throw new RegistryFailure(text, false);
 }
 
 function wrongContent(server: Server, what: string): RegistryFailure {
-  return new RegistryFailure(`${server.endpoint.host} sends something else for ${what}`, false);
+  return new RegistryFailure(`${server.endpoint.host} returned content that does not match ${what}`, false);
 }
 
 function digestOf(bytes: Uint8Array): string {
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 
-/** @param at bytes that are there already; a server that knows no ranges sends them again */
+/** @param offset the number of bytes already received, which are skipped if the server ignores the Range header */
 async function openAt(server: Server, blob: Descriptor, at: number): Promise<Body> {
   const range = at === 0 ? {} : { range: `bytes=${at}-` };
   const { status, body } = await server.get(`blobs/${blob.digest}`, `layer ${blob.digest}`, range);
   let known = status === 206 ? 0 : at;
   while (known > 0) {
     const chunk = await body.next();
-    if (chunk === null) throw new RegistryFailure(`${server.endpoint.host} ends the layer early`, true);
+    if (chunk === null) throw new RegistryFailure(`${server.endpoint.host} returned a truncated layer`, true);
     known -= chunk.length;
     if (known < 0) body.giveBack(chunk.subarray(chunk.length + known));
   }
@@ -171,7 +170,7 @@ class BlobDownload implements Download {
     this.#signal = signal;
   }
 
-  /** The attempts are counted anew for each piece, so that a long download may break often. */
+  /** The retry count resets for each chunk, so a long download survives many interruptions. */
   readonly read = async (target: Uint8Array, offset: number): Promise<void> => {
     let filled = 0;
     await persist(async () => {
@@ -195,7 +194,7 @@ class BlobDownload implements Download {
       throw error;
     }
     this.#body = null;
-    throw new RegistryFailure("the registry sends less of a layer than its manifest says", true);
+    throw new RegistryFailure("the layer from the registry is shorter than its size in the manifest", true);
   }
 
   close(): void {

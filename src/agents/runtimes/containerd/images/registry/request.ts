@@ -1,4 +1,4 @@
-// One request to a registry: follows redirects, gives up when nothing comes any more, and reads bodies piece by piece.
+// The HTTP client for registries: follows redirects, enforces an idle timeout and streams response bodies.
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { request as requestHttps } from "node:https";
 import { rootCertificates } from "node:tls";
@@ -10,7 +10,7 @@ import { RegistryFailure } from "./failure.ts";
 export interface Question {
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
-  /** Makes it a POST. */
+  /** If set, the request is a POST. */
   readonly form?: URLSearchParams;
   readonly tls: TlsSettings;
   readonly signal: AbortSignal;
@@ -22,7 +22,7 @@ export interface Answer {
   readonly body: Body;
 }
 
-/** Rejects with a RegistryFailure if there is no answer; any status is one. */
+/** Resolves for any HTTP status. Rejects with a RegistryFailure if there is no response. */
 export async function ask(question: Question): Promise<Answer> {
   let { url, headers } = question;
   for (let redirects = 0; redirects <= REGISTRY_REDIRECTS_MAX; redirects++) {
@@ -32,17 +32,18 @@ export async function ask(question: Question): Promise<Answer> {
     if (!isRedirect) return { status, headers: answered, body: new Body(response, hostOf(url)) };
     response.destroy();
     const next = nextUrl(answered.location ?? "", url);
-    // Credentials are for the server that asked for them; blobs often lie on another one.
+    // Do not forward credentials to another origin. Blobs are often served by a different host.
     if (next.origin !== new URL(url).origin) headers = without(headers, "authorization");
     url = next.href;
   }
-  throw new RegistryFailure(`${hostOf(question.url)} redirects without end`, false);
+  throw new RegistryFailure(`too many redirects from ${hostOf(question.url)}`, false);
 }
 
 function nextUrl(location: string, from: string): URL {
   const next = URL.canParse(location, from) ? new URL(location, from) : null;
   const isWeb = next?.protocol === "https:" || next?.protocol === "http:";
-  if (next === null || !isWeb) throw new RegistryFailure(`${hostOf(from)} redirects to no address`, false);
+  if (next === null || !isWeb)
+    throw new RegistryFailure(`${hostOf(from)} redirected to an invalid URL`, false);
   return next;
 }
 
@@ -71,7 +72,7 @@ function send({ url, headers, form, tls, signal }: Question): Promise<IncomingMe
     request.setTimeout(REGISTRY_STALL_MS, () => request.destroy(stalled(host)));
     request.once("error", (error) => reject(asFailure(error, host)));
     request.once("response", (response) => {
-      // From here on the reader looks at the time: a body that is not read for a while has not stalled.
+      // Body enforces the timeout from here on, so that a slow consumer is not mistaken for a stalled server.
       request.setTimeout(0);
       resolve(response);
     });
@@ -83,7 +84,7 @@ function mutable(value: string | readonly string[]): string | string[] {
   return typeof value === "string" ? value : [...value];
 }
 
-/** What comes back, read by one reader. */
+/** A response body with a single consumer. */
 export class Body {
   readonly #response: IncomingMessage;
   readonly #host: string;
@@ -96,7 +97,7 @@ export class Body {
     this.#chunks = response[Symbol.asyncIterator]();
   }
 
-  /** Null at the end. Rejects with a RegistryFailure when the connection breaks or nothing comes for too long. */
+  /** Returns null at the end. Rejects with a RegistryFailure on a connection error or idle timeout. */
   async next(): Promise<Uint8Array | null> {
     const known = this.#givenBack;
     this.#givenBack = null;
@@ -112,12 +113,12 @@ export class Body {
     }
   }
 
-  /** What the reader had no use for yet comes next. */
+  /** Pushes back unconsumed bytes for the next call of `next`. */
   giveBack(chunk: Uint8Array): void {
     this.#givenBack = chunk;
   }
 
-  /** @returns null if it is longer than that */
+  /** @returns null if the body exceeds `bytesMax` */
   async whole(bytesMax: number): Promise<Buffer | null> {
     const chunks: Uint8Array[] = [];
     let bytes = 0;
@@ -134,22 +135,22 @@ export class Body {
 
   drop(): void {
     this.#response.on("error", () => undefined);
-    // One that came whole leaves its connection to the next question.
+    // Drain a complete response, so that its connection can be reused.
     if (this.#response.complete) void this.#chunks.next().catch(() => undefined);
     else this.#response.destroy();
   }
 }
 
 function stalled(host: string): RegistryFailure {
-  return new RegistryFailure(`${host} has sent nothing for ${REGISTRY_STALL_MS / 1_000} s`, true);
+  return new RegistryFailure(`${host} timed out: no data for ${REGISTRY_STALL_MS / 1_000} s`, true);
 }
 
 function asFailure(error: Error, host: string): Error {
   if (error instanceof RegistryFailure) return error;
-  // Several addresses were tried: the reasons are inside.
+  // An AggregateError has one error per address tried.
   const reasons = error instanceof AggregateError ? error.errors.map((each: Error) => each.message) : [];
   const reason = reasons.length === 0 ? error.message : reasons.join(", ");
-  return new RegistryFailure(`no connection to ${host}: ${reason}`, true, { cause: error });
+  return new RegistryFailure(`cannot connect to ${host}: ${reason}`, true, { cause: error });
 }
 
 export function hostOf(url: string): string {

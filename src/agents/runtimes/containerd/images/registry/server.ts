@@ -1,5 +1,4 @@
-// One server that has, or may have, the repository of an image: its questions carry what it wants to see, and its refusals
-// become words.
+// The client for one registry endpoint. It authenticates requests and converts error responses to RegistryFailures.
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Reference } from "../reference.ts";
 import { authorize, readChallenge } from "./authorization.ts";
@@ -27,8 +26,9 @@ export class Server {
   }
 
   /**
-   * @param path below the repository @param what it is, for messages
-   * Rejects with a RegistryFailure unless the status is one of success.
+   * Rejects with a RegistryFailure unless the request succeeds.
+   * @param path relative to the repository
+   * @param subject describes the resource in error messages
    */
   async get(path: string, what: string, headers: Readonly<Record<string, string>>): Promise<Answer> {
     const first = await this.#ask(path, headers);
@@ -50,7 +50,7 @@ export class Server {
   #ask(path: string, headers: Readonly<Record<string, string>>): Promise<Answer> {
     const { endpoint, reference, signal } = this.#options;
     const { registry, repository } = reference;
-    // Mirrors of several registries are told, as containerd tells them, whose repository is meant.
+    // As in containerd, `ns` identifies the upstream registry to a mirror that serves several.
     const namespace = endpoint.host === registry ? "" : `?ns=${encodeURIComponent(registry)}`;
     const authorization = this.#authorization === null ? {} : { authorization: this.#authorization };
     return ask({
@@ -65,7 +65,10 @@ export class Server {
     try {
       return await credentialsFor(this.endpoint.host, this.#options.dockerConfig);
     } catch (error) {
-      throw new RegistryFailure(`no login for ${this.endpoint.host}: ${(error as Error).message}`, false);
+      throw new RegistryFailure(
+        `cannot read credentials for ${this.endpoint.host}: ${(error as Error).message}`,
+        false,
+      );
     }
   }
 
@@ -73,12 +76,12 @@ export class Server {
     const { host } = this.endpoint;
     if (credentials === null) {
       return new RegistryFailure(
-        `${host} wants a login, and the agent's Docker configuration has none for it`,
+        `${host} requires authentication, but the agent's Docker configuration has no credentials for it`,
         false,
       );
     }
-    const who = credentials.kind === "password" ? `"${credentials.user}"` : "the agent's login";
-    return new RegistryFailure(`${host} does not allow it to ${who}`, false);
+    const who = credentials.kind === "password" ? `"${credentials.user}"` : "the agent's credentials";
+    return new RegistryFailure(`${host} denied access for ${who}`, false);
   }
 
   async #accepted(answer: Answer, what: string): Promise<Answer> {
@@ -86,14 +89,14 @@ export class Server {
     if (status === 200 || status === 206) return answer;
     const { host } = this.endpoint;
     const told = toldReason(await body.whole(REGISTRY_TEXT_BYTES_MAX));
-    if (status === 403) throw new RegistryFailure(`${host} does not allow it${told}`, false);
+    if (status === 403) throw new RegistryFailure(`${host} denied access${told}`, false);
     if (status === 404) throw new RegistryFailure(`${host} has no ${what}`, false);
     const isPassing = status >= 500 || status === 429 || status === 408;
-    throw new RegistryFailure(`${host} answers with status ${status}${told}`, isPassing);
+    throw new RegistryFailure(`${host} responded with status ${status}${told}`, isPassing);
   }
 }
 
-/** Registries say why in JSON, other servers in text. */
+/** Registries send the error message as JSON; other servers send plain text. */
 function toldReason(body: Buffer | null): string {
   const text = (body ?? "").toString().trim();
   try {
