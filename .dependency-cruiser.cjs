@@ -1,4 +1,4 @@
-// The arrows of docs/architecture.md. A folder may import itself, `kernel`, and what is listed here.
+// The arrows of docs/internals/architecture.md. A folder may import itself, `kernel`, and what is listed here.
 const arrows = {
   kernel: [],
   access: [],

@@ -1,10 +1,10 @@
-// Keeps docs/limits.md true: writes the value of each limit that the page names, as it is in the code. With `--all` it prints
+// Keeps docs/reference/limits.md true: writes the value of each limit that the page names, as it is in the code. With `--all` it prints
 // all limits instead, those that nobody meets included; with words after it those of which a line holds all of them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { allLimits, type Limit } from "./limits.ts";
 
-const PAGE = join(import.meta.dirname, "..", "docs", "limits.md");
+const PAGE = join(import.meta.dirname, "..", "docs", "reference", "limits.md");
 /** What it is, how much, and the limit's name. */
 const ROW = /^\| (.+) \| (.*) \| `(\w+)` \|$/gm;
 /** Of a name that several have, the page means the master's. */
@@ -34,7 +34,7 @@ export async function pageWithLimits(page: string): Promise<string> {
   return page.replaceAll(ROW, (_, what: string, _old: string, name: string) => {
     const same = limits.filter((limit) => limit.name === name);
     const limit = same.find(({ room }) => !OTHERS.test(room)) ?? same[0];
-    if (limit === undefined) throw new Error(`docs/limits.md names ${name}, which is no limit`);
+    if (limit === undefined) throw new Error(`docs/reference/limits.md names ${name}, which is no limit`);
     return `| ${what} | ${shown(limit)} | \`${name}\` |`;
   });
 }

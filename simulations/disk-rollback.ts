@@ -1,5 +1,5 @@
 // The fault "disk rolled back to any earlier state": images of the members' disks are taken throughout a run, and one member at
-// a time is restored from one of them. The fault stays within what docs/safety.md guarantees: the other voters hold everything
+// a time is restored from one of them. The fault stays within what docs/internals/safety.md guarantees: the other voters hold everything
 // that the member has acknowledged, and have a leader in its term or a later one.
 import type { Random } from "../src/kernel/ports.ts";
 import { below, chance, pick, seededRandom } from "../src/kernel/random.ts";

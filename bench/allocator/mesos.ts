@@ -1,5 +1,5 @@
 // What Mesos' own allocator takes, for comparison: commit c1b42f79, gcc -O2, one role, drf/drf sorters, measured on a
-// machine of 2 cores like the one that docs/performance.md names; medians, wall clock, in milliseconds.
+// machine of 2 cores like the one that docs/reference/performance.md names; medians, wall clock, in milliseconds.
 export interface MesosFigures {
   readonly addAll?: number;
   readonly allFree?: number;

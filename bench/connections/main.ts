@@ -1,5 +1,5 @@
 // What a commit takes while thousands of connections do nothing, send half a request or read no answer; what those are told;
-// and whether everything is released when they have gone. docs/performance.md says what the figures mean.
+// and whether everything is released when they have gone. docs/reference/performance.md says what the figures mean.
 // Usage: npm run bench:connections -- [--idle N] [--unfinished N] [--deaf N] [--seconds N]
 import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";

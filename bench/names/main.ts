@@ -1,5 +1,5 @@
 // What the names of a large cluster cost the thread that decides, and how soon they are there: a master's state is made up, all
-// else is real. docs/names.md has the figures.
+// else is real. docs/guides/dns.md has the figures.
 // Usage: node scripts/node24.mjs bench/names/main.ts [--agents N] [--tasks N for each agent] [--changes N]
 import { createSocket } from "node:dgram";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";

@@ -1,6 +1,6 @@
 // The way of a command through three real masters on this machine: from the network through decide, Raft with fdatasync
 // on each member, and evolve, to the effect or answer that comes back to this process. Prints rates, latencies, and the
-// CPU time per event of each member; docs/performance.md says what they mean.
+// CPU time per event of each member; docs/reference/performance.md says what they mean.
 // Usage: npm run bench:pipeline -- [--seconds N] [--rounds N] [--only statuses|calls|launches] [--profile]
 import { availableParallelism, cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";

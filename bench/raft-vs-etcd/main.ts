@@ -1,5 +1,5 @@
 // Tepui beside etcd on this machine: three members of each, data on the same disk, fsync on, in turn in one run; then what
-// has no like in etcd: events of large commands, failover, memory. docs/performance.md says what the figures mean.
+// has no like in etcd: events of large commands, failover, memory. docs/reference/performance.md says what the figures mean.
 // Usage: npm run bench:etcd -- [--only writes,events,failover,memory] [--rounds N] [--seconds N] [--no-check-perf]
 //        [--kills N] [--events N] [--json]
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";

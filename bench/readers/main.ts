@@ -1,5 +1,5 @@
 // What a commit takes while others read the whole cluster, and what their answers take: the same statuses in turn without readers
-// and with them, on a cluster of many agents that run nothing. docs/performance.md says what the figures mean.
+// and with them, on a cluster of many agents that run nothing. docs/reference/performance.md says what the figures mean.
 // Usage: npm run bench:readers -- [--agents N] [--tasks N for each agent] [--readers N] [--seconds N] [--rounds N]
 //   [--every MS: each asks so often, not without pause] [--gzip] [--followers: the other masters are asked]
 //   [--idle: no statuses meanwhile] [--offers: a framework declines all agents every second] [--profile FOLDER: the masters' CPU profiles]

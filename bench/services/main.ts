@@ -1,5 +1,5 @@
 // Services at scale: apps with ten instances each on agents that run nothing, from the request to all running; what the active
-// process uses, how long lists take, and what another one needs to take over. docs/performance.md says what the figures mean.
+// process uses, how long lists take, and what another one needs to take over. docs/reference/performance.md says what the figures mean.
 // Usage: npm run bench:services -- [--apps N] [--instances N for each app] [--agents N] [--profile FOLDER]
 import { cp } from "node:fs/promises";
 import { loadavg } from "node:os";

@@ -1,5 +1,5 @@
 // Measures, on a large cluster of simulated agents, how open web UI pages affect commit latency, how soon a change
-// reaches a page, and latency in a browser. docs/performance.md explains the results.
+// reaches a page, and latency in a browser. docs/reference/performance.md explains the results.
 // Usage: npm run bench:ui -- [--agents N] [--tasks N for each agent] [--pages N] [--seconds N] [--rounds N]
 import { fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,6 @@
 // Figure 7 of the Omega paper (Schwarzkopf et al., EuroSys 2013): a framework of many short batch jobs beside one of few
 // long service jobs that takes longer and longer to decide. Under pessimistic offers the slow one locks what it is
-// offered while it decides, the fast one gets what ends meanwhile, and gives jobs up; see docs/design.md.
+// offered while it decides, the fast one gets what ends meanwhile, and gives jobs up; see docs/internals/design.md.
 import type { Random } from "../../src/kernel/ports.ts";
 import { between, chance, seededRandom } from "../../src/kernel/random.ts";
 import { resources, VirtualCluster } from "./cluster.ts";

@@ -1,5 +1,5 @@
 // The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
-// running without it. docs/compatibility.md lists the same features.
+// running without it. docs/reference/mesos-compatibility.md lists the same features.
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../contract/types.ts";
 import { faultOfGpus, GPUS_IN_PARTS, gpusOf } from "./gpus.ts";
 import { networkAsked } from "./networks/wishes.ts";

@@ -1,5 +1,5 @@
 // A whole log as one file (`tepui log export`), and back (`import`): segments, snapshots, archive and hard state of a
-// master, to be moved between machines or kept as a backup. The format is in docs/log-format.md.
+// master, to be moved between machines or kept as a backup. The format is in docs/internals/log-format.md.
 //
 // A running master goes on meanwhile. What is written to is copied as long as it was at the beginning; its last batch may
 // be cut in two there, which opening takes for a write that power has interrupted. All files are opened before the first is

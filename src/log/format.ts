@@ -1,4 +1,4 @@
-// Encodes and decodes the file names and headers of WAL segments (docs/log-format.md). All numbers are little-endian.
+// Encodes and decodes the file names and headers of WAL segments (docs/internals/log-format.md). All numbers are little-endian.
 // recovery/tail.ts distinguishes torn writes from corruption.
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";

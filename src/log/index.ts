@@ -1,4 +1,4 @@
-// The public interface of the write-ahead log (WAL) and its snapshots. The format is in docs/log-format.md.
+// The public interface of the write-ahead log (WAL) and its snapshots. The format is in docs/internals/log-format.md.
 export type { ArchiveOptions } from "./archive.ts";
 export type { ArchiveHealth } from "./archive-health.ts";
 export { crc32c } from "./crc32c.ts";

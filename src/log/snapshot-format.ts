@@ -1,4 +1,4 @@
-// The layout of a snapshot file (docs/log-format.md): header, blocks of one size with a checksum each, trailer.
+// The layout of a snapshot file (docs/internals/log-format.md): header, blocks of one size with a checksum each, trailer.
 import { asIndex, asTerm } from "../kernel/ids.ts";
 import { crc32c } from "./crc32c.ts";
 import { getUint53, hex16, setUint53, viewOf } from "./format.ts";

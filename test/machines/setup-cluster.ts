@@ -1,4 +1,4 @@
-// A secured cluster as docs/deploy.md makes it: `tepui setup` on a workstation, its directories copied to three servers, and a
+// A secured cluster as docs/guides/installation.md makes it: `tepui setup` on a workstation, its directories copied to three servers, and a
 // master, the services and an agent on each, started by the command lines of the generated systemd units.
 import { cp, readdir, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";

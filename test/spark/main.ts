@@ -1,4 +1,4 @@
-// `npm run test:spark`: what docs/spark.md tells its readers to type, typed into one shell beside a real cluster, with the leader
+// `npm run test:spark`: what docs/guides/spark.md tells its readers to type, typed into one shell beside a real cluster, with the leader
 // killed while the first program runs. Not among the other tests, for pip fetches and builds over 300 MB.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -25,7 +25,7 @@ const DONE = "== done\n";
 async function commandsFor(cluster: TestCluster, image: string): Promise<readonly string[]> {
   const [first = "", second = ""] = cluster.apis;
   const dispatcher = cluster.port + DISPATCHER_PORT_OFFSET;
-  const page = await readFile(join(root, "docs/spark.md"), "utf8");
+  const page = await readFile(join(root, "docs/guides/spark.md"), "utf8");
   return [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, lines = ""]) =>
     lines
       .replaceAll("127.0.0.1:5050", first)
@@ -123,7 +123,7 @@ const cluster = await startTestCluster({
 });
 try {
   await followPage(cluster, directory);
-  process.stdout.write("All commands of docs/spark.md did what they should.\n");
+  process.stdout.write("All commands of docs/guides/spark.md did what they should.\n");
 } finally {
   await cluster.destroy();
   await runtime.close();

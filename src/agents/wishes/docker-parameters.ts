@@ -1,5 +1,5 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
-// docs/containers.md lists them.
+// docs/guides/containers.md lists them.
 import type { Parameter } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isNetworkParameter } from "../networks/wishes.ts";

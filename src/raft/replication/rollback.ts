@@ -9,7 +9,7 @@
 // which trust every heartbeat.
 //
 // A follower that detects a rollback repairs its log like a corrupt one (log-repair.ts) and does not vote until it is
-// done. Before it hears from a leader it votes normally: docs/safety.md states that limit.
+// done. Before it hears from a leader it votes normally: docs/internals/safety.md states that limit.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";

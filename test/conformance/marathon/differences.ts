@@ -1,5 +1,5 @@
 // Where our answers are otherwise on purpose, and why. A row that no exchange needs fails the test, as does a difference without a
-// row. docs/compatibility.md tells the same to users.
+// row. docs/reference/mesos-compatibility.md tells the same to users.
 
 export interface Expected {
   readonly exchange: RegExp;

@@ -1,5 +1,5 @@
 // Where our agent differs from the recorded one, and why. A row that no exchange needs fails the test, as does a difference
-// without a row. docs/compatibility.md tells the same to users.
+// without a row. docs/reference/mesos-compatibility.md tells the same to users.
 import type { Difference } from "./differences.ts";
 import type { OutOfScope } from "./scope.ts";
 

@@ -1,5 +1,5 @@
 // Where we differ from the recorded Mesos, and why. A row that no exchange needs fails the test, as does a difference
-// without a row. docs/compatibility.md tells the same to users.
+// without a row. docs/reference/mesos-compatibility.md tells the same to users.
 
 export interface Difference {
   /** Which exchanges. */

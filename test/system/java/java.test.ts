@@ -36,7 +36,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.destroy());
 
-test("the framework in docs/java.md runs a command", async () => {
+test("the framework in docs/guides/java-frameworks.md runs a command", async () => {
   const { stdout } = await run("java", [...program, "RunOnce", cluster.apis.join(), "true"]);
   expect(stdout).toContain("TASK_FINISHED");
 });

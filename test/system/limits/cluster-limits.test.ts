@@ -1,4 +1,4 @@
-// docs/limits.md holds on a running cluster: what is up to a limit passes, what is above it is refused with its name. And a
+// docs/reference/limits.md holds on a running cluster: what is up to a limit passes, what is above it is refused with its name. And a
 // framework with very many tasks can ask about all of them at once.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkLimits } from "../../../scripts/check-limits.ts";

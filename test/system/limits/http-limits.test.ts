@@ -1,4 +1,4 @@
-// The HTTP limits of docs/limits.md hold on every port, with and without TLS. The cases run concurrently: each waits for a 408.
+// The HTTP limits of docs/reference/limits.md hold on every port, with and without TLS. The cases run concurrently: each waits for a 408.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";

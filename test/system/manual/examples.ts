@@ -6,8 +6,18 @@ import { join } from "node:path";
 export const ROOT = join(import.meta.dirname, "../../..");
 
 const TASK_PAGES = [
-  ...["services", "secrets", "jobs", "names", "store", "containers", "scheduling", "history", "monitoring"],
-  ...["commands", "troubleshooting", "access", "operations"],
+  ...[
+    "services",
+    "rolling-updates",
+    "secrets",
+    "jobs",
+    "dns",
+    "key-value-store",
+    "containers",
+    "fair-sharing",
+  ],
+  ...["cluster-history", "monitoring", "using-the-cli", "troubleshooting", "authentication", "audit-log"],
+  ...["operations", "upgrading", "backup-and-recovery"],
 ];
 const FENCED = /^( *)```(\w*)\n(.*?)^\1```$/gms;
 
@@ -18,7 +28,7 @@ export interface Example {
 }
 
 export function manualExamples(): readonly Example[] {
-  return ["README.md", ...TASK_PAGES.map((name) => `docs/${name}.md`)]
+  return ["README.md", ...TASK_PAGES.map((name) => `docs/guides/${name}.md`)]
     .filter((page) => existsSync(join(ROOT, page)))
     .flatMap((page) => examplesIn(page, readFileSync(join(ROOT, page), "utf8")));
 }

@@ -21,7 +21,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.destroy());
 
-/** The workstation is the fourth machine that docs/operations.md adds. */
+/** The workstation is the fourth machine that docs/guides/operations.md adds. */
 async function prepare({ commands }: Example): Promise<void> {
   if (!commands.some((command) => command.startsWith("tepui members add m4 "))) return;
   await followSteps(cluster, await cluster.workstation.run("tepui setup production --masters 10.0.0.4"));

@@ -138,7 +138,7 @@ describe("installed from the packed archive", () => {
   }, 120_000);
 
   test("the guide's test finds the bug of its scheduler by the seed, and none in the mended one", async () => {
-    const page = await readFile(join(root, "docs", "simulation.md"), "utf8");
+    const page = await readFile(join(root, "docs", "guides", "testing-a-framework.md"), "utf8");
     const [copies = "", program = "", mended = ""] = [...page.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(
       ([, code = ""]) => code,
     );

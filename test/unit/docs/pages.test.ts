@@ -21,7 +21,7 @@ test("the framework in the README is the file that it names", () => {
 
 test("the framework in Java is the file that the e2e test runs", () => {
   const [, path = "", code] =
-    /<!-- (test\/\S+\.java) -->\n```java\n([\s\S]*?)\n```/.exec(read("docs/java.md")) ?? [];
+    /<!-- (test\/\S+\.java) -->\n```java\n([\s\S]*?)\n```/.exec(read("docs/guides/java-frameworks.md")) ?? [];
   expect(code).toBe(read(path).trimEnd());
 });
 
@@ -82,7 +82,7 @@ function headings(page: string): readonly string[] {
 }
 
 test("the page of commands has each", () => {
-  const page = read("docs/commands.md");
+  const page = read("docs/guides/using-the-cli.md");
   expect(COMMANDS.filter(({ name }) => !page.includes(`\`tepui ${name}`)).map(({ name }) => name)).toEqual(
     [],
   );
@@ -149,7 +149,7 @@ function wordsUnder(heading: string): ReadonlySet<string> {
 
 /** What stands under the heading and those below it. */
 function sectionUnder(heading: string): string {
-  const lines = read("docs/compatibility.md").split("\n");
+  const lines = read("docs/reference/mesos-compatibility.md").split("\n");
   const from = lines.findIndex((line) => line.replace(/^#+ /, "") === heading);
   const level = lines[from]?.indexOf(" ") ?? 0;
   const next = new RegExp(`^#{1,${level}} `);

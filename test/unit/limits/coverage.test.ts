@@ -1,4 +1,4 @@
-// Every count in docs/limits.md has a test at its limit. A new row fails here until it has one.
+// Every count in docs/reference/limits.md has a test at its limit. A new row fails here until it has one.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -38,7 +38,7 @@ function isTested(name: string): boolean {
   );
 }
 
-test("every count in docs/limits.md has a test", () => {
+test("every count in docs/reference/limits.md has a test", () => {
   const names = [...currentPage().matchAll(/\| `(\w+)` \|$/gm)].map(([, name = ""]) => name);
   const counts = names.filter((name) => !/BYTES|_MS(_|$)/.test(name));
   expect(counts.length).toBeGreaterThan(50);
