@@ -29,6 +29,35 @@ test.each(CASES)(
   },
 );
 
+// Marathon rounds the minimum up and the maximum down. New instances never become healthy here, so the update stops
+// exactly at both bounds.
+test.each([
+  // instances, minimumHealthCapacity, maximumOverCapacity, old instances left, all instances
+  [3, 0.5, 0, 2, 3],
+  [5, 0.25, 0, 2, 5],
+  [1, 0.01, 1, 1, 2],
+  [3, 1, 0.5, 3, 4],
+  [4, 0.5, 0.2, 2, 4],
+  [5, 0.7, 0.35, 4, 6],
+  // 25 × 0.28 is slightly above 7 in floating point, and 25 × 1.16 slightly below 29.
+  [25, 0.28, 0.16, 7, 29],
+  // Rounding makes the bounds equal, so one extra instance may run.
+  [3, 0.9, 0.1, 3, 4],
+  [2, 0, 0, 0, 2],
+])(
+  "%i instances with minimumHealthCapacity %f and maximumOverCapacity %f: %i stay, %i run in all",
+  async (instances, minimumHealthCapacity, maximumOverCapacity, old, all) => {
+    const world = new World();
+    const base = { id: "/web", instances, upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity } };
+    await world.change({ "/web": app({ ...base, cmd: "old" }) });
+    await world.settle();
+    await world.change({ "/web": app({ ...base, cmd: "new", healthChecks: [{ protocol: "HTTP" }] }) });
+    await world.clock.advance(5_000);
+    const commands = world.tasksOf("/web").map(({ info }) => info.command?.value);
+    expect([commands.filter((each) => each === "old").length, commands.length]).toEqual([old, all]);
+  },
+);
+
 async function upgrade({ min, max, instances, ...upgradeStrategy }: Case, seed: number): Promise<void> {
   const random = seededRandom(seed);
   const world = new World({ seed });
