@@ -36,3 +36,17 @@ test.each([
   expect(error).toContain(words);
   expect(error).not.toMatch(/s3cret|other/);
 });
+
+test.each([
+  [[], "no credentials"],
+  [null, '"credentials" is missing'],
+  [[null], "credential 1"],
+  [[{ principal: 7, secret: "s3cret" }], "credential 1"],
+  [[{ principal: "", secret: "s3cret" }], "its name is empty"],
+])("rejects the JSON file %j", (json, message) => {
+  expect(credentialsOfJson(json, digest)).toEqual({ ok: false, error: expect.stringContaining(message) });
+});
+
+test("rejects a line with more than three fields", () => {
+  expect(credentialsOfLines(lines("web s3cret admin extra"), digest).ok).toBe(false);
+});

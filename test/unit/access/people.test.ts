@@ -41,3 +41,12 @@ test("rejects an invalid role rule", () => {
   for (const text of ["admins=admin", "groups:admins", "groups:admins=root", ":x=admin", "=admin", ""])
     expect(readRoleRule(text), text).toBeNull();
 });
+
+test("ignores `email_verified` if another claim holds the name, and tolerates a null claim", () => {
+  const claims = { sub: "kim", email_verified: false, realm: null };
+  expect(callerOfPerson(claims, rules("sub", "realm.roles:ops=admin", " *=operator "))).toEqual({
+    name: "kim",
+    role: "operator",
+    isBySecret: true,
+  });
+});

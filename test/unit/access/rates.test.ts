@@ -26,6 +26,10 @@ test("unlisted principals share the default limit, and are unlimited without one
 
 test.each([
   [[], "an object"],
+  [null, "an object"],
+  [{ limits: [null] }, "principal"],
+  [{ limits: [{ principal: "" }] }, "principal"],
+  [{ aggregate_default_qps: 1, aggregate_default_capacity: -1 }, "whole number"],
   [{ limits: {} }, "a list"],
   [{ limits: [{ qps: 1 }] }, "principal"],
   [{ limits: [{ principal: "a", qps: 0 }] }, "'a': \"qps\""],
@@ -36,4 +40,14 @@ test.each([
 ])("reports the error in %j", (json, words) => {
   const read = readRateLimits(json);
   expect(read.ok ? "" : read.error.replace("a JSON object", "an object")).toContain(words);
+});
+
+test("each listed principal has its own queue, and a capacity of 0 queues nothing", () => {
+  const limits = limitsOf({
+    limits: ["a", "b"].map((principal) => ({ principal, qps: 1, capacity: 0 })),
+    aggregate_default_qps: 1,
+  });
+  const pacer = new Pacer(() => limits);
+  expect(["a", "b", "c", "a"].map((principal) => pacer.delayMs(principal, 0))).toEqual([0, 0, 0, null]);
+  expect(new Pacer(() => null).delayMs("a", 0)).toBe(0);
 });

@@ -130,6 +130,13 @@ test("an executor has full access to its own container and no other", () => {
 
 test.each([
   [[], "ACLs must be a JSON object"],
+  [null, "ACLs must be a JSON object"],
+  ["run_tasks", "ACLs must be a JSON object"],
+  [{ Run_task: [] }, "expected one of run_tasks"],
+  [{ xyz: [] }, "expected one of register_frameworks, run_tasks"],
+  [{ run_tasks: [null] }, 'expected the fields "principals" and "users"'],
+  [{ run_tasks: [{ principals: null, users: ANY }] }, '"principals" is missing'],
+  [{ run_tasks: [{ principals: ["foo", 7], users: ANY }] }, "list of strings"],
   [{ permissive: "no" }, '"permissive" must be true or false'],
   [{ run_task: [] }, 'unknown action "run_task"'],
   [{ run_tasks: {} }, '"run_tasks" must be a list of rules'],
@@ -152,3 +159,18 @@ test("bare strings and lists are equivalent to entities", () => {
     { principals: { type: "SOME", values: ["foo"] }, objects: { type: "ANY" } },
   ]);
 });
+
+test("accepts an explicit type SOME", () => {
+  const rules = acls({ run_tasks: [{ principals: { type: "SOME", ...FOO }, users: NONE }] });
+  expect(["foo", "bar"].map((name) => isAllowed(rules, name, "run_tasks"))).toEqual([false, true]);
+});
+
+test.each(["as_user", "under_parent_with_user"])(
+  "a container session can be denied by the ACL %s",
+  (suffix) => {
+    const rules = acls({
+      [`launch_nested_container_sessions_${suffix}`]: [{ principals: ANY, users: NONE }],
+    });
+    expect(isAllowed(rules, "foo", "launch_nested_container_sessions", { user: "root" })).toBe(false);
+  },
+);
