@@ -1,4 +1,4 @@
-// The cases measured in each cell, and whether each did what it is to measure.
+// The benchmark cases for one grid cell. The cycle cases also verify the number of offers.
 import { type Allocation, type AllocatorState, hold, recover } from "../../src/allocator/index.ts";
 import {
   addAgents,
@@ -17,29 +17,29 @@ import { heapBytes, median, middle, type Taken, timeOf } from "./measure.ts";
 export interface Figures {
   readonly addAll: Taken;
   readonly allFree: Taken;
-  /** Null if there is no memory for so many filters. */
+  /** Null if the filters do not fit in memory. */
   readonly declined: Taken | null;
   readonly full: Taken;
   readonly oneFreed: Taken;
-  /** The longest slice of those in which a master offers all agents, and how many there are. Milliseconds of CPU time. */
+  /** The longest slice while a master offers all agents, in milliseconds of CPU time. */
   readonly longestSlice: number;
   readonly slices: number;
-  /** The same in a process that has only begun, with code that is not compiled yet. */
+  /** The longest slice in a fresh process, before JIT compilation. */
   readonly longestCold: number;
   readonly memoryGiB: number | null;
 }
 
-/** Measured: what a filter takes with its places in the indexes. */
+/** The measured size of one filter, including its index entries. */
 const FILTER_BYTES = 400;
-/** What else a cell takes, and room for the collector to work. */
+/** The cell's other memory, plus headroom for the garbage collector. */
 const OTHER_BYTES = 2 ** 30;
 
-/** What a cell with all declined takes. */
+/** Estimates the memory of a cell in which every framework has declined every agent. */
 export function bytesNeeded({ agents, frameworks }: Cell): number {
   return agents * frameworks * FILTER_BYTES + OTHER_BYTES;
 }
 
-/** @param hasRoom whether there is memory for all declined */
+/** @param fitsInMemory whether there is enough memory for the all-declined case */
 export function measureCell(cell: Cell, runs: number, hasRoom: boolean): Figures {
   const longestCold = Math.max(...slicesOf(allFree(cell)));
   const prepared = allFree(cell);
@@ -71,7 +71,7 @@ function declinedFigures(cell: Cell, runs: number): Pick<Figures, "declined" | "
   return { memoryGiB, declined: median(runs, () => state, expectNothing) };
 }
 
-/** One agent's task ends again and again, and what was offered then is taken back before the next time. */
+/** Repeatedly finishes one task and offers the freed agent. `reset` restores the state between runs. */
 class OneTask {
   readonly #state: AllocatorState;
   readonly #task: Task;
@@ -106,7 +106,7 @@ function oneFreed(runs: number, state: AllocatorState, cell: Cell): Taken {
   );
 }
 
-/** Each slice of the median run, the longest of them. */
+/** Takes each slice's median time across runs and reports the longest. */
 function offeringAll(runs: number, cell: Cell): Pick<Figures, "longestSlice" | "slices"> {
   const bySlice: number[][] = [];
   for (let run = 0; run < runs; run++) {
@@ -133,12 +133,12 @@ function slicesOf(state: AllocatorState): readonly number[] {
 
 function expectNothing(state: AllocatorState): void {
   const { length } = cycle(state);
-  if (length > 0) throw new Error(`${length} offers where nothing is to be offered`);
+  if (length > 0) throw new Error(`expected no offers, got ${length}`);
 }
 
 function expectOffers(state: AllocatorState, cell: Cell): void {
   const { length } = cycle(state);
-  // Quotas of roles without frameworks hold agents back.
+  // Headroom for the guarantees of roles without frameworks withholds some agents.
   if (length < (cell.roles > 1 ? 1 : cell.agents))
-    throw new Error(`only ${length} offers of ${cell.agents} agents`);
+    throw new Error(`only ${length} offers for ${cell.agents} agents`);
 }

@@ -1,16 +1,16 @@
-// Has a cell measured by a process of its own, within bounds of time and memory.
+// Measures one cell in a child process, with time and memory limits.
 import { type ChildProcess, spawn } from "node:child_process";
 import { freemem } from "node:os";
 import { fileURLToPath } from "node:url";
 import type { Figures } from "./cases.ts";
 import type { Cell } from "./clusters.ts";
 
-/** Part of the memory that is free which a cell may take. */
+/** The fraction of free memory that a cell may use. */
 const MEMORY_SHARE = 0.8;
 const MIB = 2 ** 20;
 const CELL_MS_MAX = 30 * 60 * 1_000;
 
-/** Why there are no figures. */
+/** The reason why a cell produced no results. */
 export interface NoFigures {
   readonly problem: string;
 }
@@ -49,7 +49,7 @@ function outcomeOf(child: ChildProcess): Promise<Figures | NoFigures> {
     child.on("close", (code, signal) => {
       clearTimeout(timer);
       if (code === 0) resolve(JSON.parse(out) as Figures);
-      else resolve({ problem: isLate ? "took more than half an hour" : problemOf(errors, code, signal) });
+      else resolve({ problem: isLate ? "timed out after 30 minutes" : problemOf(errors, code, signal) });
     });
   });
 }
@@ -57,5 +57,5 @@ function outcomeOf(child: ChildProcess): Promise<Figures | NoFigures> {
 function problemOf(errors: string, code: number | null, signal: NodeJS.Signals | null): string {
   if (errors.includes("heap out of memory")) return "does not fit in memory";
   const line = errors.split("\n").find((each) => each.includes("Error"));
-  return line ?? `ended with ${signal ?? code}`;
+  return line ?? `exited with ${signal ?? code}`;
 }

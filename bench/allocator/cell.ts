@@ -1,12 +1,12 @@
-// One cell of the grid, in a process of its own: what it leaves behind in memory and compiled code touches no other cell.
-// The cell comes as an argument, the figures go to the standard output, both as JSON.
+// Measures one grid cell in its own process, so that heap and JIT state do not affect other cells. Reads the cell from
+// an argument and writes the results to stdout, both as JSON.
 import { bytesNeeded, measureCell } from "./cases.ts";
 import type { Cell } from "./clusters.ts";
 
 interface Order {
   readonly cell: Cell;
   readonly runs: number;
-  /** That the process may take. */
+  /** The memory limit of the process. */
   readonly bytesMax: number;
 }
 

@@ -1,4 +1,4 @@
-// The clusters that are measured: agents, frameworks and roles of a cell of the grid, in the states that the cases need.
+// Builds the allocator states (agents, frameworks and roles) that the benchmark cases measure.
 import {
   type Allocation,
   type AllocatorState,
@@ -18,29 +18,29 @@ import {
 import { type AgentId, asId, asMillis, type FrameworkId, type RoleName } from "../../src/kernel/ids.ts";
 import { OFFERS_PER_CYCLE_MAX } from "../../src/state/limits.ts";
 
-/** `shared`: a shared volume on every agent, which all frameworks can take; `mixed`: on half, which half of them can. */
+/** `shared`: every agent has a shared volume and every framework supports them. `mixed`: half of each. */
 export type ResourceKind = "regular" | "shared" | "mixed";
 
 export interface Cell {
   readonly agents: number;
   readonly frameworks: number;
   readonly resources: ResourceKind;
-  /** 1, or that many in a tree of three levels, every second one of them under quota. */
+  /** The number of roles. More than one form a three-level tree in which every second role has a quota. */
   readonly roles: number;
 }
 
-/** Who holds what, and where. */
+/** A task's framework, role, agent and resources. */
 export type Task = readonly [FrameworkId, RoleName, AgentId, Resources];
 
 export const NOW = asMillis(1_700_000_000_000);
 const YEAR_MS = 31_536_000_000;
 const TOP_ROLE = "bench";
 const BRANCHES = 5;
-/** Thousandths of an agent: what quotas are made of. */
+/** One agent's resources in thousandths, used to size quotas. */
 const AGENT_MILLIS = { cpus: 24_000, mem: 4_096_000 };
 
 const REGULAR = resources("cpus:24;mem:4096;disk:4096;ports:[31000-32000]");
-/** 99 % of an agent; the rest is less than the minimum that is offered. */
+/** 99% of an agent. The remainder is below the minimum allocatable resources. */
 const NEARLY_ALL = resources("cpus:23.995;mem:4080;disk:4055;ports:[31000-31990]");
 
 function resources(text: string): Resources {
@@ -69,7 +69,7 @@ function totalOf({ resources: kind }: Cell, agent: number): Resources {
   return kind === "shared" || (kind === "mixed" && agent % 2 === 0) ? WITH_VOLUME : REGULAR;
 }
 
-/** The roles, those above first: five at the second level, all others spread below these. */
+/** Returns the roles, parents first: one root, five children, and the rest spread below those. */
 function rolesOf({ roles }: Cell): readonly RoleName[] {
   const names = [TOP_ROLE];
   for (let at = 1; at < roles; at++) {
@@ -83,7 +83,7 @@ function roleOf(cell: Cell, framework: number): RoleName {
   return leaves[framework % leaves.length] ?? asId<RoleName>(TOP_ROLE);
 }
 
-/** Frameworks, and quotas if there are several roles; no agents. */
+/** Creates a state with frameworks and, if there are several roles, quotas. It has no agents. */
 export function withFrameworks(cell: Cell): AllocatorState {
   const state = createAllocatorState();
   for (let number = 0; number < cell.frameworks; number++) {
@@ -95,7 +95,9 @@ export function withFrameworks(cell: Cell): AllocatorState {
   return state;
 }
 
-/** Every second role below the second level is guaranteed its part of a fifth of the cluster, and limited to a half. */
+/**
+ * Limits every second role to half of the cluster. Those on the third level are also guaranteed a fifth of it in total.
+ */
 function setQuotas(state: AllocatorState, cell: Cell): void {
   const { agents, roles } = cell;
   for (const [at, role] of rolesOf(cell).entries()) {
@@ -122,7 +124,10 @@ export function allFree(cell: Cell): AllocatorState {
   return state;
 }
 
-/** Each framework has declined all of each agent for a year. Each refusal brings resources of its own, as an event does. */
+/**
+ * Every framework has declined every agent for a year. Each filter gets its own copy of the resources, as it would from
+ * an event.
+ */
 export function allDeclined(cell: Cell): AllocatorState {
   const state = allFree(cell);
   const until = asMillis(NOW + YEAR_MS);
@@ -149,7 +154,7 @@ export function nearlyFull(cell: Cell): AllocatorState {
   return state;
 }
 
-/** All that is reserved is held too, so that nothing of it is left to offer. */
+/** Includes all reserved resources, so that none are left to offer. */
 function heldOn(cell: Cell, agent: number): Resources {
   const total = totalOf(cell, agent);
   if (total === REGULAR) return NEARLY_ALL;
@@ -158,7 +163,7 @@ function heldOn(cell: Cell, agent: number): Resources {
   return made.value;
 }
 
-/** What the first agent's task held: recovered, it leaves that agent free. */
+/** Returns the task on the first agent. Recovering its resources frees that agent. */
 export function firstTask(cell: Cell): Task {
   return [frameworkId(0), roleOf(cell, 0), agentId(0), heldOn(cell, 0)];
 }
@@ -173,12 +178,12 @@ export function cycle(state: AllocatorState): readonly Allocation[] {
   return allocate(state, NOW);
 }
 
-/** Offers as a master does: cycles in slices, each carried out before the next, with what it keeps from one to another. */
+/** Runs cycles as a master does: in slices, applying each slice before the next and reusing cached data. */
 export class Offering {
   readonly #cycles: SlicedCycles = new SlicedCycles();
   #turn = 0;
 
-  /** @param around is given each slice to make */
+  /** @param around wraps each slice, for example to time it */
   cycle(
     state: AllocatorState,
     around: (make: () => readonly Allocation[]) => readonly Allocation[] = (make) => make(),

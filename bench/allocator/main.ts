@@ -1,10 +1,12 @@
-// The allocator on Mesos' published grid, beside Mesos' own figures: adding all agents; a cycle with everything free; one
-// after every framework has declined every agent; one with 99 % of each agent in use; a task ended, and the cycle that
-// follows; the longest slice of a master that offers everything; memory with all declined. Each cell in a process of its
-// own, the table on the standard output, progress on the other.
-//   npm run bench:allocator -- [--grid] [--agents N,...] [--frameworks N,...] [--resources regular,shared,mixed]
-//                              [--roles N,...] [--runs N] [--json]
-// --grid is the whole grid, which is what there is without any choice too.
+// Benchmarks the allocator on Mesos' published grid and compares it with Mesos. Each cell runs in its own process. The
+// table goes to stdout and progress to stderr.
+//
+// Cases: adding all agents; a cycle with all agents free, all declined, or 99% used; a cycle after one task finishes;
+// the longest slice while offering all agents; memory with all agents declined.
+//
+// Usage: npm run bench:allocator -- [--grid] [--agents N,...] [--frameworks N,...]
+//          [--resources regular,shared,mixed] [--roles N,...] [--runs N] [--json]
+// --grid runs the whole grid, which is also the default.
 import { parseArgs } from "node:util";
 import { bytesNeeded, type Figures } from "./cases.ts";
 import { CellProcess } from "./cell-process.ts";
@@ -50,7 +52,7 @@ const { values } = parseArgs({
 function numbers(text: string): number[] {
   return text.split(",").map((part) => {
     const number = Number(part);
-    if (!Number.isSafeInteger(number) || number < 1) throw new Error(`not a number from 1 on: ${part}`);
+    if (!Number.isSafeInteger(number) || number < 1) throw new Error(`not a positive integer: ${part}`);
     return number;
   });
 }
@@ -58,7 +60,7 @@ function numbers(text: string): number[] {
 function kinds(text: string): ResourceKind[] {
   return text.split(",").map((part) => {
     const kind = KINDS.find((each) => each === part);
-    if (kind === undefined) throw new Error(`resources are ${KINDS.join(", ")}, not ${part}`);
+    if (kind === undefined) throw new Error(`--resources must be one of ${KINDS.join(", ")}, not ${part}`);
     return kind;
   });
 }
@@ -74,7 +76,7 @@ function* cells(): Generator<Cell> {
   }
 }
 
-/** Mesos' figures are of one role and regular resources. */
+/** Mesos was only measured with one role and regular resources. */
 function rowOf(cell: Cell, figures: Figures): readonly string[] {
   const isMeasured = cell.roles === 1 && cell.resources === "regular";
   const mesos = isMeasured ? mesosFigures(cell.agents, cell.frameworks) : {};
@@ -134,7 +136,7 @@ for (const [signal, code] of [
 
 const all = [...cells()];
 if (!values.json) {
-  console.log("Milliseconds of CPU time (by the clock) : Mesos' by the clock = ratio. Medians.\n");
+  console.log("Medians in milliseconds: CPU time (wall time) : Mesos' wall time = ratio.\n");
   printRow(TITLES);
   printRow(TITLES.map(() => "---"));
 }

@@ -1,18 +1,18 @@
-// Measuring: medians over runs by the clock and in CPU time of the process, which a busy machine does not stretch.
+// Timing helpers: medians of wall time and of process CPU time, which other load on the machine does not inflate.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** Milliseconds. */
+/** In milliseconds. */
 export interface Taken {
   readonly cpu: number;
   readonly wall: number;
 }
 
-/** Short work is run more often, so that it is measured as in a master that has been running for some time. */
+/** Short cases run more often, so that they are measured with warm code, as in a long-running master. */
 const SHORT_WORK_MS = 300;
 const SHORT_WORK_RUNS_MAX = 101;
 
-/** Each run on a state prepared for it, which is not measured. */
+/** Returns the median time of `measured`. `prepare` runs before each repetition and is not timed. */
 export function median<S>(runs: number, prepare: () => S, measured: (state: S) => void): Taken {
   const taken: Taken[] = [];
   let sum = 0;
@@ -38,7 +38,7 @@ export function middle(numbers: readonly number[]): number {
   return [...numbers].sort((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
 }
 
-/** Bytes of the heap in use after a full collection. */
+/** Returns the heap usage after a full garbage collection. */
 export function heapBytes(): number {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;

@@ -1,5 +1,5 @@
-// What Mesos' own allocator takes, for comparison: commit c1b42f79, gcc -O2, one role, drf/drf sorters, measured on a
-// machine of 2 cores like the one that docs/reference/performance.md names; medians, wall clock, in milliseconds.
+// Reference timings of Mesos' allocator: commit c1b42f79, gcc -O2, one role, DRF sorters, on a two-core machine like
+// the one in docs/reference/performance.md. Values are median wall times in milliseconds.
 export interface MesosFigures {
   readonly addAll?: number;
   readonly allFree?: number;
@@ -16,7 +16,7 @@ const MEASURED: Readonly<Record<string, MesosFigures>> = {
   "5000x200": { addAll: 66, allFree: 99, declined: 4_282, full: 7.8, memoryGiB: 3.4 },
   "10000x50": { addAll: 118, allFree: 192, declined: 2_249, full: 15, memoryGiB: 1.9 },
   "10000x200": { addAll: 114, allFree: 197, declined: 8_655, full: 15, memoryGiB: 6.7 },
-  // Published for Mesos 1.8 on a machine that is not named; a cycle, nothing else.
+  // Published for Mesos 1.8 on unspecified hardware, for the allocation cycle only.
   "10000x1000": { allFree: 1_100 },
   "20000x2000": { allFree: 3_800 },
 };

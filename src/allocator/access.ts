@@ -1,8 +1,7 @@
-// Agents that are withheld entirely from frameworks without a capability: those with GPUs, and those in another region
-// than the leading master's. Which frameworks may have an agent then follows from two marks of it, so that counting
-// them takes one look.
+// Capability checks for whole agents: GPU agents require GPU_RESOURCES, and agents outside the leading master's region
+// require REGION_AWARE. Counting frameworks per capability gives an agent's number of eligible frameworks in O(1).
 
-/** What a framework is capable of. */
+/** The framework capabilities that control access to agents. */
 export interface Access {
   /** GPU_RESOURCES */
   readonly gpu: boolean;
@@ -10,21 +9,21 @@ export interface Access {
   readonly regionAware: boolean;
 }
 
-/** What an agent asks for. */
+/** The agent properties that require a capability. */
 export interface AccessAsked {
   /** Has GPUs. */
   readonly gpu: boolean;
-  /** In a region that is not the leading master's. */
+  /** Outside the leading master's region. */
   readonly remote: boolean;
 }
 
-/** Why a framework may have nothing of an agent whatever is free. */
+/** Why a framework is not eligible for an agent, regardless of its free resources. */
 export type Withheld =
   | { readonly kind: "no-gpu-capability" }
-  /** The agent is in another region than the leading master, and the framework is not REGION_AWARE. */
+  /** The agent is outside the leading master's region, and the framework is not REGION_AWARE. */
   | { readonly kind: "remote-region"; readonly region: string | null };
 
-/** How many there are in all, and how many of them are capable of one thing, of the other, of both. */
+/** The number of clients in total, with each capability, and with both. */
 export interface AccessCounts {
   all: number;
   gpu: number;
@@ -40,19 +39,22 @@ export function mayHave(framework: Access, agent: AccessAsked): boolean {
   return (!agent.gpu || framework.gpu) && (!agent.remote || framework.regionAware);
 }
 
-/** Null if it may have the agent. @param region the agent's */
+/**
+ * Returns null if the framework is eligible for the agent.
+ * @param region the agent's region
+ */
 export function withheld(framework: Access, agent: AccessAsked, region: string | null): Withheld | null {
   if (agent.gpu && !framework.gpu) return { kind: "no-gpu-capability" };
   return mayHave(framework, agent) ? null : { kind: "remote-region", region };
 }
 
-/** How many of those counted may have the agent. */
+/** Returns how many of the counted clients are eligible for the agent. */
 export function countFor(counts: AccessCounts, { gpu, remote }: AccessAsked): number {
   if (!remote) return gpu ? counts.gpu : counts.all;
   return gpu ? counts.both : counts.regionAware;
 }
 
-/** @param change 1 for one more that is capable of that, -1 for one less */
+/** @param change 1 to add a client with these capabilities, -1 to remove one */
 export function countAccess(counts: AccessCounts, { gpu, regionAware }: Access, change: 1 | -1): void {
   counts.all += change;
   if (gpu) counts.gpu += change;

@@ -1,19 +1,19 @@
-// All agents in the order of their ids, kept from cycle to cycle: it is looked whether any came or went, and only then
-// sorted again, if they do not come in order anyhow. Derived from the state and never part of it.
+// Caches the sorted list of agent ids across allocation cycles, and sorts again only after agents were added or
+// removed. The cache is not part of the replicated state.
 import { type AgentId, compareText } from "../kernel/ids.ts";
 import type { AllocatorState } from "./model.ts";
 import { compareIds, numberAtEnd } from "./order.ts";
 
 export class AgentRing {
-  /** In the order of the state's Map, each with `numberAtEnd` of it. */
+  /** In the order of the state's Map. `#numbers` holds the `numericSuffix` of each id. */
   #ids: AgentId[] = [];
   #numbers: number[] = [];
   #ordered: readonly AgentId[] = [];
 
   /**
-   * The agents in order; the list is not changed afterwards.
-   * @param newMax with more new ones than that the rest of them waits for the next call
-   * @returns null if they do
+   * Returns the sorted agent ids. The returned array is never mutated.
+   * @param newMax the maximum number of new agents to index in this call
+   * @returns null if new agents remain for the next call
    */
   of(agents: AllocatorState["agents"], newMax: number): readonly AgentId[] | null {
     const same = this.#lengthKept(agents);
@@ -31,7 +31,7 @@ export class AgentRing {
     return this.#ordered;
   }
 
-  /** How many of the first are the same as before. */
+  /** Returns the length of the prefix that is unchanged since the last call. */
   #lengthKept(agents: AllocatorState["agents"]): number {
     let length = 0;
     for (const agentId of agents.keys()) {
@@ -53,7 +53,7 @@ export class AgentRing {
   }
 }
 
-/** Place of the first that comes after the one named, which need not be among them; 0 if there is none. */
+/** Returns the index of the first id after `last`, wrapping around to 0. `last` need not be in the list. */
 export function placeAfter(ordered: readonly AgentId[], last: AgentId | null): number {
   if (last === null) return 0;
   let low = 0;

@@ -1,4 +1,4 @@
-// Agents as the allocator sees them: what they have, what of it is held, what is free.
+// Tracks each agent's total, allocated and free resources.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
 import { addAmounts, takeAmounts } from "./amounts.ts";
@@ -22,9 +22,9 @@ import {
   unheldOf,
 } from "./shared.ts";
 
-/** An agent that registers for the first time; active at once. See hasRoomFor. */
+/** Adds a newly registered agent as active. Check `canAddToTotals` first. */
 export function addAgent(s: AllocatorState, agentId: AgentId, total: Resources): void {
-  assert(!s.agents.has(agentId), "the allocator knows that agent already", { agentId });
+  assert(!s.agents.has(agentId), "agent is already known to the allocator", { agentId });
   s.agents.set(agentId, {
     total: NO_RESOURCES,
     allocated: NO_RESOURCES,
@@ -40,13 +40,13 @@ export function addAgent(s: AllocatorState, agentId: AgentId, total: Resources):
 }
 
 /**
- * Takes another total, which has all that is shared and held. If more is held than that, nothing is free until enough is
- * recovered; never less than nothing.
+ * Replaces the agent's total, which must include every allocated shared resource. If the allocation exceeds the new
+ * total, nothing is free until enough resources are recovered.
  */
 export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resources): void {
   const agent = agentOf(s, agentId);
   const lost = sharedOf(agent.allocated).find((resource) => !has(total, resource));
-  assert(lost === undefined, "a shared resource that is held is no more", { agentId, lost });
+  assert(lost === undefined, "the new total lacks an allocated shared resource", { agentId, lost });
   const before = unheldOf(agent);
   takeAmounts(s.totals, agent.total);
   addAmounts(s.totals, total);
@@ -56,7 +56,7 @@ export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resource
   recountBlocked(s, agent);
 }
 
-/** Forgets the agent, what is held on it and the filters for it. Nothing of it can be recovered afterwards. */
+/** Removes the agent with its allocations and offer filters. Its resources must not be recovered afterwards. */
 export function removeAgent(s: AllocatorState, agentId: AgentId): void {
   const agent = agentOf(s, agentId);
   clearFiltersOfAgent(s, agentId, agent);
@@ -69,14 +69,14 @@ export function removeAgent(s: AllocatorState, agentId: AgentId): void {
   s.agents.delete(agentId);
 }
 
-/** An agent that is not active (disconnected) is not offered; its total counts in the shares all the same. */
+/** An inactive (disconnected) agent is not offered, but its total still counts toward shares. */
 export function setAgentActive(s: AllocatorState, agentId: AgentId, active: boolean): void {
   const agent = agentOf(s, agentId);
   agent.active = active;
   refreshFree(s, agentId, agent, unheldOf(agent));
 }
 
-/** An agent in another region than the leading master is offered to region-aware frameworks only. */
+/** An agent outside the leading master's region is offered only to region-aware frameworks. */
 export function setAgentRemote(s: AllocatorState, agentId: AgentId, remote: boolean): void {
   const agent = agentOf(s, agentId);
   if (agent.remote === remote) return;
@@ -85,8 +85,8 @@ export function setAgentRemote(s: AllocatorState, agentId: AgentId, remote: bool
 }
 
 /**
- * Whether the cluster's sums stay exact with that much more: ask before an agent with absurd resources is let in, or
- * before an agent's total is replaced.
+ * Whether the cluster totals remain safe integers after adding `total`. Call this before admitting an agent or
+ * replacing its total.
  */
 export function hasRoomFor(s: AllocatorState, total: Resources): boolean {
   const more = new Map<string, number>();
@@ -100,8 +100,8 @@ export function hasRoomFor(s: AllocatorState, total: Resources): boolean {
 }
 
 /**
- * The resources, which must be free on the agent, are offered to that framework in that role. Counts as its turn among
- * equals.
+ * Allocates free resources to the framework's role for an offer. Increments the allocation count, which breaks ties
+ * between equal shares.
  */
 export function allocateTo(
   s: AllocatorState,
@@ -122,9 +122,9 @@ export function allocateTo(
 }
 
 /**
- * The resources are in use on the agent by that framework in that role: launched out of an offer that it had, or
- * running on an agent that came back. No turn of the framework's, and it may be more than is free: an agent may come
- * back with less than its tasks use. Ranges and sets must not overlap with what anybody holds.
+ * Records resources as used by the framework's role, after a launch or when an agent reregisters with running tasks.
+ * Does not increment the allocation count. The resources may exceed what is free, because an agent can reregister with
+ * less than its tasks use. Ranges and sets must not overlap existing allocations.
  */
 export function hold(
   s: AllocatorState,
@@ -135,7 +135,7 @@ export function hold(
 ): void {
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
-  assert(!overlap(agent.allocated, resources), "resources are held already", { agentId, resources });
+  assert(!overlap(agent.allocated, resources), "resources are already allocated", { agentId, resources });
   const before = unheldOf(agent);
   const number = ensureClient(s, frameworkId, role);
   const client = clientOf(s, number);
@@ -150,7 +150,7 @@ export function hold(
   refreshFree(s, agentId, agent, before);
 }
 
-/** The resources, which that framework must hold there in that role, are free again. */
+/** Frees resources, which must be allocated to the framework's role on this agent. */
 export function recover(
   s: AllocatorState,
   frameworkId: FrameworkId,
@@ -167,12 +167,12 @@ export function recover(
   refreshFree(s, agentId, agent, before);
 }
 
-/** What nobody holds on the agent, whether or not it may be offered; nothing if more is held than it has. */
+/** Returns the agent's unallocated resources, whether or not they can be offered. Never negative. */
 export function availableOn(s: AllocatorState, agentId: AgentId): Resources {
   return unheldOf(agentOf(s, agentId));
 }
 
-/** What is offered and used on the agent: of what is shared as many copies as have been given out. */
+/** Returns the agent's offered and used resources. A shared resource is included once per allocated copy. */
 export function allocatedOn(s: AllocatorState, agentId: AgentId): Resources {
   return agentOf(s, agentId).allocated;
 }
@@ -194,7 +194,7 @@ function release(s: AllocatorState, agent: AgentEntry, number: ClientNumber, res
   forgetIfUnused(s, number);
 }
 
-/** @param before what nobody held until now */
+/** @param before the unallocated resources before the change */
 function refreshFree(s: AllocatorState, agentId: AgentId, agent: AgentEntry, before: Resources): void {
   const offeredBefore = s.withFree.has(agentId) ? agent.free : NO_RESOURCES;
   agent.free = agent.allocated.length === 0 ? agent.total : freeOf(agent.total, agent.allocated);

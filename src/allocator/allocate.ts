@@ -1,10 +1,11 @@
-// One allocation cycle: weighted DRF over roles, then over the frameworks of a role. Reads the state and changes
-// nothing: what it returns becomes offers by events, which call allocateTo.
+// Runs one allocation cycle: weighted DRF over roles, then over each role's frameworks. The cycle only reads the state;
+// its result becomes offers through events, which call `allocateTo`.
 //
-// Agents come in the order of their ids, beginning after the one that was last given to anybody: with a bound on the
-// offers of a cycle, or frameworks that decline without a filter, the first agents would otherwise hide the last ones.
-// (Mesos shuffles instead.) Of each agent the first framework in turn gets all that it may have; what is left (reserved
-// for others, beyond its quota) goes to the next. Roles that lack some of what they are guaranteed come first.
+// Agents are visited in id order, starting after the last allocated agent (Mesos shuffles instead). Otherwise the offer
+// limit per cycle, or frameworks that decline without a filter, would keep the last agents from being offered.
+//
+// Roles with unsatisfied quota guarantees are served first. On each agent, the first framework in sort order gets
+// everything it is eligible for. The remainder (reserved for other roles, or over quota) goes to the next framework.
 import type { AgentId, Millis } from "../kernel/ids.ts";
 import { mayHave } from "./access.ts";
 import { offerable } from "./blocking.ts";
@@ -28,10 +29,7 @@ import { Work } from "./work.ts";
 /** Mesos' `--min_allocatable_resources`: 0.01 CPUs or 32 MB of memory. */
 export const DEFAULT_MINIMUM: Minimum = [{ cpus: 10 }, { mem: 32_000 }];
 
-/**
- * What is to be offered now, one allocation for an agent and a framework's role at most. Filters with `until <= now`
- * count no more.
- */
+/** Returns the allocations to offer, at most one per agent, framework and role. Ignores filters with `until <= now`. */
 export function allocate(
   s: AllocatorState,
   now: Millis,
@@ -48,21 +46,21 @@ export function allocate(
   return cycle.finish();
 }
 
-/** What is left of an agent in a cycle. */
+/** An agent's resources that this cycle has not allocated yet. */
 export interface AgentRemainder {
   readonly agentId: AgentId;
   readonly agent: AgentEntry;
   resources: Resources;
-  /** The resources are more than what is free there: what a filter covers of that says nothing. */
+  /** Set for optimistic offers: `resources` exceeds the agent's free resources, so `Filter.blocks` does not apply. */
   readonly isView?: true;
 }
 
-/** What a cycle may be given beside the state and the options. */
+/** Optional inputs of a sliced cycle. */
 export interface CycleParts {
   readonly work?: Work;
-  /** The most that one agent may cost; without it there is no bound. */
+  /** The work limit per agent. Unlimited by default. */
   readonly agentWorkMax?: number;
-  /** A ranking of the same state at another time, see `rank`. */
+  /** An earlier ranking of the same state to reuse; see `rank`. */
   readonly ranking?: Ranking | null;
 }
 
@@ -75,10 +73,10 @@ export class Cycle {
   readonly #watcher: CycleWatcher | null;
   readonly #ranking: Ranking;
   readonly #meta = new MetaReader();
-  /** Null while no role has a quota. */
+  /** Null if no role has a quota. */
   readonly #room: QuotaRoom | null;
   readonly #given = new Given();
-  /** Null where no optimistic offers are made. */
+  /** Null if optimistic offers are disabled. */
   readonly #optimistic: OptimisticOffers | null;
   readonly #work: Work;
   readonly #agentWorkMax: number;
@@ -108,15 +106,15 @@ export class Cycle {
     }
   }
 
-  /** What it has given and, where optimistic offers are made, those: to be asked when all agents have had their turn. */
+  /** Returns the cycle's allocations, including optimistic offers if enabled. Call it after all agents were visited. */
   finish(): readonly Allocation[] {
     return this.show(null, Number.POSITIVE_INFINITY, false).made;
   }
 
   /**
-   * The same, cut where so much work is done.
-   * @param from where the slice before ended
-   * @param mayWait whether it is cut too where constraints are to be evaluated first
+   * Like `finish`, but stops making optimistic offers after `workMax`.
+   * @param from where the previous slice stopped
+   * @param mayWait whether to also stop when constraint evaluation is behind
    */
   show(from: OptimisticPlace | null, workMax: number, mayWait: boolean): Shown {
     const afterMs = this.#options.optimisticAfterMs ?? null;
@@ -171,7 +169,7 @@ export class Cycle {
     }
   }
 
-  /** Whether any role lacks some of what it is guaranteed. */
+  /** Whether any role has an unsatisfied guarantee. */
   get hasWanting(): boolean {
     return this.#room?.hasWanting === true;
   }
@@ -181,8 +179,9 @@ export class Cycle {
   }
 
   /**
-   * Gives away what is left of an agent: to roles that lack what they are guaranteed, or to anybody.
-   * @returns false if it has cost so much that it is to be gone on with in another cycle
+   * Allocates the agent's remaining resources: to roles with unsatisfied guarantees, or to any role, depending on
+   * `stage`.
+   * @returns false if the agent reached its work limit and must be continued in the next slice
    */
   give(rest: AgentRemainder, stage: "guarantees" | "rest"): boolean {
     const isForGuarantees = stage === "guarantees" && this.#room !== null;
@@ -193,7 +192,7 @@ export class Cycle {
     return this.#ranking;
   }
 
-  /** Whether it has made as many offers as it may: then no further agent is begun. */
+  /** Whether the cycle has reached its offer limit. No further agent is started after that. */
   get isFull(): boolean {
     return this.#isFull;
   }
@@ -235,7 +234,7 @@ export class Cycle {
     return { enters: everywhere, offerFor, counted: this.#countedOf(rest) };
   }
 
-  /** Without what it is shown already. */
+  /** Removes the resources for which the framework already has an optimistic offer. */
   #seenBy(rest: AgentRemainder, { frameworkId }: RankedClient): AgentRemainder {
     const shown = this.#optimistic?.shownTo(frameworkId, rest.agentId) ?? NO_RESOURCES;
     return shown.length === 0 ? rest : { ...rest, resources: without(rest.resources, shown) };
@@ -272,7 +271,7 @@ export class Cycle {
       isPlain(resources) ? resources : resources.filter((each) => !isCountedFor(this.#s, agent, each, who));
   }
 
-  /** What the client could have of it if there were no quotas and it wanted everything. */
+  /** Returns the resources that the client is eligible for, before quota, requirements and filters are applied. */
   #possible({ agent, resources }: AgentRemainder, client: RankedClient): Resources {
     this.#work.done++;
     if (!mayHave(client, agent)) return NO_RESOURCES;
@@ -280,7 +279,7 @@ export class Cycle {
     return isHeldAnyway(agent, possible) ? NO_RESOURCES : possible;
   }
 
-  /** Whether neither the framework's demands nor its filters keep the offer from it. */
+  /** Whether the offer passes the framework's requirements and offer filters. */
   #isWanted(rest: AgentRemainder, client: RankedClient, offer: Resources): boolean {
     const { agentId, agent, isView = false } = rest;
     const isWhole = offer === agent.free && !isView;
@@ -303,10 +302,10 @@ function everywhere(): boolean {
   return true;
 }
 
-/** The allocations of a cycle: what a client is given of one agent in several parts becomes one. */
+/** Collects a cycle's allocations and merges those for the same client and agent. */
 class Given {
   readonly list: Allocation[] = [];
-  /** Places in the list of parts of agents, by client: more of the agent may come. */
+  /** Indexes into `list` of partial allocations, which later allocations on the same agent may extend. */
   readonly #places: Map<AgentId, { readonly number: ClientNumber; readonly place: number }[]> = new Map();
 
   add(client: RankedClient, agentId: AgentId, resources: Resources, isWhole: boolean): void {

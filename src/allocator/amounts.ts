@@ -1,4 +1,5 @@
-// Sums of scalars by name, whatever their meta: what shares are made of. Thousandths; a Map without zeros.
+// Scalar quantities by resource name, ignoring metadata, like Mesos' `ResourceQuantities`. Values are in thousandths;
+// zeros are omitted.
 import { assert } from "../kernel/assert.ts";
 import type { Resources } from "./resources.ts";
 
@@ -13,12 +14,12 @@ export function addAmounts(amounts: Amounts, resources: Resources): void {
   }
 }
 
-/** What is taken must have been added. */
+/** The resources must have been added before. */
 export function takeAmounts(amounts: Amounts, resources: Resources): void {
   for (const { name, value } of resources) {
     if (value.kind !== "scalar") continue;
     const rest = (amounts.get(name) ?? 0) - value.millis;
-    assert(rest >= 0, "more scalars taken than there are", { name, rest });
+    assert(rest >= 0, "scalar quantity would become negative", { name, rest });
     if (rest === 0) amounts.delete(name);
     else amounts.set(name, rest);
   }

@@ -1,5 +1,5 @@
-// Which clients a filter keeps from an agent. The count of them is kept on each agent, so that a cycle passes over an
-// agent that everyone has refused with one comparison.
+// Tracks which clients an offer filter blocks from an agent. Each agent stores the count, so a cycle can skip an agent
+// that all clients have declined with one comparison.
 import type { AgentId, RoleName } from "../kernel/ids.ts";
 import { countFor, mayHave } from "./access.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
@@ -8,8 +8,8 @@ import type { AgentEntry, AllocatorState, Client, ClientNumber, Filter, Takes } 
 import { contains, type Resources } from "./resources.ts";
 
 /**
- * What of the resources may be offered to a framework in that role: what is not reserved, or reserved to the role or one
- * above it, and of a kind that the framework can take.
+ * Returns the resources that can be offered to a framework in `role`: unreserved or reserved for the role or an
+ * ancestor, and supported by the framework's capabilities.
  */
 export function offerable(
   resources: Resources,
@@ -26,12 +26,12 @@ function isOfferable({ reservedTo, refined, revocable, shared }: MetaFacts, role
   return (takes.refined || !refined) && (takes.revocable || !revocable) && (takes.shared || !shared);
 }
 
-/** Whether the client competes for the agent, filters aside. */
+/** Whether the client competes for the agent, ignoring filters. */
 export function isContender(s: AllocatorState, client: Client, agent: AgentEntry): boolean {
   return client.live && mayHave(frameworkOf(s, client.frameworkId), agent);
 }
 
-/** How many clients compete for the agent, filters aside. */
+/** Returns how many clients compete for the agent, ignoring filters. */
 export function contenderCount(s: AllocatorState, agent: AgentEntry): number {
   return countFor(s.live, agent);
 }
@@ -40,7 +40,7 @@ export function isBlocking(filters: readonly Filter[] | undefined): boolean {
   return filters?.some((filter) => filter.blocks) ?? false;
 }
 
-/** Brings `blocks` and `blocked` up to date with what is free on the agent. */
+/** Recomputes `blocks` and `blocked` from the agent's free resources. */
 export function refreshBlocks(s: AllocatorState, agent: AgentEntry): void {
   for (const [number, filters] of agent.filters) {
     const offer = offerableTo(s, number, agent.free);
@@ -52,7 +52,7 @@ export function refreshBlocks(s: AllocatorState, agent: AgentEntry): void {
   recountBlocked(s, agent);
 }
 
-/** What of the resources may be offered to the client. */
+/** Returns the resources that can be offered to the client. */
 export function offerableTo(s: AllocatorState, number: ClientNumber, resources: Resources): Resources {
   if (isPlain(resources)) return resources;
   const { frameworkId, role } = clientOf(s, number);
@@ -67,7 +67,7 @@ export function recountBlocked(s: AllocatorState, agent: AgentEntry): void {
   if (agent.blocked !== blocked) agent.blocked = blocked;
 }
 
-/** Replaces the client's filters on the agent and keeps the indexes; when they end is not touched. */
+/** Replaces the client's filters on the agent and updates the indexes. The caller maintains the expiry queue. */
 export function replaceFilters(
   s: AllocatorState,
   agentId: AgentId,

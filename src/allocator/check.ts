@@ -1,5 +1,5 @@
-// Whether the allocator's state is in itself consistent: everything that is kept for speed is worked out anew from
-// what it follows from and compared. For tests and the simulator; too slow for every event.
+// Checks the allocator's invariants by recomputing every derived value and comparing it with the stored one. Used by
+// tests and the simulator; too slow to run after every event.
 import { assert } from "../kernel/assert.ts";
 import { type AgentId, compareText, type RoleName } from "../kernel/ids.ts";
 import { countAccess, noAccessCounts } from "./access.ts";
@@ -14,7 +14,7 @@ import { contains, equal, scalarOf, sum } from "./resources.ts";
 import { parentOf, withAncestors } from "./role-tree.ts";
 import { exclusiveOf, freeOf, oneCopyEach, sharedOf, unheldOf } from "./shared.ts";
 
-/** Throws an InvariantError at the first thing that is not as it must be. */
+/** Throws an InvariantError for the first violated invariant. */
 export function checkAllocator(s: AllocatorState): void {
   for (const [agentId, agent] of s.agents) checkAgent(s, agentId, agent);
   checkAmounts(s);
@@ -29,7 +29,7 @@ function checkAgent(s: AllocatorState, agentId: AgentId, agent: AgentEntry): voi
   const held = [...agent.allocations.values()];
   assert(equal(sum(held), agent.allocated), "allocated is the sum of the allocations", facts);
   const isFree = equal(agent.free, freeOf(agent.total, agent.allocated));
-  assert(isFree, "free is total without allocated, and what is shared beside it", facts);
+  assert(isFree, "free equals total minus allocated, plus shared resources", facts);
   assert(
     held.every((resources) => resources.length > 0),
     "no allocation is empty",
@@ -39,22 +39,24 @@ function checkAgent(s: AllocatorState, agentId: AgentId, agent: AgentEntry): voi
   assert(agent.gpu === scalarOf(agent.total, "gpus") > 0, "gpu says whether the total has GPUs", facts);
   const listed = s.withFree.has(agentId);
   const isWithFree = agent.active && agent.free.length > 0;
-  assert(listed === isWithFree, "withFree lists active agents with something free", facts);
+  assert(listed === isWithFree, "withFree lists the active agents with free resources", facts);
   let blocked = 0;
   for (const [number, filters] of agent.filters) {
     const client = clientOf(s, number);
-    assert(filters.length > 0 && client.subscribed, "filters are of a subscribed client", facts);
+    assert(filters.length > 0 && client.subscribed, "filters belong to a subscribed client", facts);
     const offer = offerableTo(s, number, agent.free);
     for (const filter of filters) {
       const right = agent.free.length === 0 || filter.blocks === contains(filter.resources, offer);
-      assert(right, "a filter blocks what it covers", facts);
+      assert(right, "a filter blocks exactly when it covers the offerable resources", facts);
     }
     if (isBlocking(filters) && isContender(s, client, agent)) blocked++;
   }
-  assert(agent.blocked === blocked, "blocked counts the contenders with a filter that blocks", facts);
+  assert(agent.blocked === blocked, "blocked counts the contenders with a blocking filter", facts);
 }
 
-/** How many numbers of ranges and items of sets there are in all: less in a union of lists that overlap. */
+/**
+ * Counts the values in ranges and the items in sets. The union of overlapping lists has a lower count than the lists.
+ */
 function countHeld(lists: readonly AgentEntry["allocated"][]): number {
   let count = 0;
   for (const { value } of lists.flat()) {
@@ -102,20 +104,20 @@ function checkAmounts(s: AllocatorState): void {
   assertSame(s.totals, totals, "totals are the sum over agents");
   const offerable: Amounts = new Map();
   if (s.quotas.size > 0) addOfferable(s, offerable);
-  assertSame(s.offerableSums, offerable, "what counts against quotas and is free is the sum over agents");
+  assertSame(s.offerableSums, offerable, "offerableSums is the sum over agents");
   for (const [number, client] of s.clients) {
-    assertSame(client.allocated, amountsAt(byClient, number), "a client's amounts are the sum over agents");
+    assertSame(client.allocated, amountsAt(byClient, number), "a client's allocation is the sum over agents");
   }
   for (const [role, entry] of s.roles) {
-    assertSame(entry.allocated, amountsAt(byRole, role), "a role's amounts are the sum over agents");
+    assertSame(entry.allocated, amountsAt(byRole, role), "a role's allocation is the sum over agents");
     const own = amountsAt(byRole, ownOf(role));
-    assertSame(entry.own.allocated, own, "its frameworks' amounts are the sum over agents");
+    assertSame(entry.own.allocated, own, "the allocation of a role's own frameworks is the sum over agents");
+    assertSame(entry.reservedFree, amountsAt(reserved, role), "reservedFree is the sum over agents");
     assertSame(
-      entry.reservedFree,
-      amountsAt(reserved, role),
-      "what is reserved and free is the sum over agents",
+      entry.revocable,
+      amountsAt(revocable, role),
+      "a role's revocable allocation is the sum over agents",
     );
-    assertSame(entry.revocable, amountsAt(revocable, role), "what is revocable is the sum over agents");
   }
 }
 
@@ -125,19 +127,22 @@ function checkClients(s: AllocatorState): void {
     for (const [role, number] of framework.clients) {
       const client = clientOf(s, number);
       known++;
-      assert(client.frameworkId === frameworkId && client.role === role, "a client is its framework's");
+      assert(
+        client.frameworkId === frameworkId && client.role === role,
+        "a client matches its framework and role",
+      );
       assert(roleOf(s, role).clients.has(number), "a role lists its clients", { role, number });
       const agents = [...s.agents.values()].filter((agent) => agent.allocations.has(number)).length;
       assert(client.agentCount === agents, "agentCount counts the agents", { number });
-      assert(client.subscribed || agents > 0, "a client that is kept is of use", { number });
+      assert(client.subscribed || agents > 0, "every client is subscribed or has an allocation", { number });
       const filtered = [...s.agents].filter(([, agent]) => agent.filters.has(number)).map(([id]) => id);
       const listed = [...client.filtered.keys()].sort(compareText).join(" ");
       assert(listed === filtered.sort(compareText).join(" "), "filtered lists the agents", { number });
     }
   }
-  assert(known === s.clients.size, "every client is some framework's");
+  assert(known === s.clients.size, "every client belongs to a framework");
   const inRoles = [...s.roles.values()].reduce((all, role) => all + role.clients.size, 0);
-  assert(known === inRoles, "every client is some role's");
+  assert(known === inRoles, "every client belongs to a role");
 }
 
 function checkLive(s: AllocatorState): void {
@@ -146,7 +151,11 @@ function checkLive(s: AllocatorState): void {
   for (const [number, client] of s.clients) {
     const framework = frameworkOf(s, client.frameworkId);
     const right = framework.active && client.subscribed && !client.suppressed;
-    assert(client.live === right, "live follows from its conditions", { number });
+    assert(
+      client.live === right,
+      "a client is live exactly when it is active, subscribed and not suppressed",
+      { number },
+    );
     if (!right) continue;
     countAccess(live, framework, 1);
     for (const role of [ownOf(client.role), ...withAncestors(client.role)]) {
@@ -162,7 +171,7 @@ function checkLive(s: AllocatorState): void {
   for (const [role, entry] of s.roles) {
     assert(entry.liveClients === (byRole.get(role) ?? 0), "a role counts its live clients", { role });
     const own = byRole.get(ownOf(role)) ?? 0;
-    assert(entry.own.liveClients === own, "a role counts the live clients that are its own", { role });
+    assert(entry.own.liveClients === own, "a role counts the live clients of its own frameworks", { role });
   }
 }
 
@@ -174,18 +183,21 @@ function checkExpiries(s: AllocatorState): void {
         counts.set(String(until), (counts.get(String(until)) ?? 0) + 1);
         const bucket = s.expiries.buckets.get(until);
         const found = bucket?.agentIds.some((id, at) => id === agentId && bucket.clients[at] === number);
-        assert(found === true, "a filter is in the bucket of its end", { agentId, number, until });
+        assert(found === true, "a filter is in the bucket for its expiry time", { agentId, number, until });
       }
     }
   }
   const kept = new Map([...s.expiries.buckets].map(([until, { count }]) => [String(until), count]));
   assertSame(kept, counts, "a bucket counts its filters");
   const first = [...s.expiries.buckets.keys()].reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
-  assert((s.expiries.heap[0] ?? Number.POSITIVE_INFINITY) === first, "the heap's top is the first end");
+  assert(
+    (s.expiries.heap[0] ?? Number.POSITIVE_INFINITY) === first,
+    "the top of the heap is the earliest expiry time",
+  );
   const heap = new Set(s.expiries.heap);
   assert(
     [...s.expiries.buckets.keys()].every((until) => heap.has(until)),
-    "the heap holds every end",
+    "the heap contains every expiry time",
   );
 }
 
@@ -193,18 +205,19 @@ function checkRoles(s: AllocatorState): void {
   for (const [role, entry] of s.roles) {
     const parent = parentOf(role);
     const isListed = parent === null || s.roles.get(parent)?.children.has(role) === true;
-    assert(isListed, "a role is listed by the one above it", { role });
+    assert(isListed, "a role is listed by its parent", { role });
     const isAlone = entry.children.size > 0 || entry.own.given === entry.given;
-    assert(isAlone, "a role without others below it has the turns of its own frameworks", { role });
+    assert(isAlone, "a leaf role has the allocation count of its own frameworks", { role });
     const isUsed = entry.clients.size + entry.children.size + entry.reservedFree.size > 0;
     const isSet = entry.weightMillis !== WEIGHT_MILLIS_DEFAULT || entry.quota !== null;
-    assert(isUsed || isSet, "a role that is kept is of use", { role });
+    assert(isUsed || isSet, "every role is in use or configured", { role });
     assert((entry.quota !== null) === s.quotas.has(role), "quotas lists the roles with a quota", { role });
-    for (const child of entry.children.keys()) assert(s.roles.has(child), "a role below is kept", { child });
+    for (const child of entry.children.keys())
+      assert(s.roles.has(child), "every child role exists", { child });
   }
 }
 
-/** Under what key a role's own frameworks are counted, apart from those below. */
+/** Returns the key for a role's own frameworks, excluding its descendants. */
 function ownOf(role: RoleName): string {
   return `${role}/.`;
 }

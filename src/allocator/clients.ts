@@ -1,5 +1,5 @@
-// Clients: frameworks in their roles. Made when a framework subscribes to a role or holds something in it, gone when
-// neither is so. Liveness is kept here, with the counts that follow from it.
+// A client is a (framework, role) pair, as in Mesos' sorter. It exists while the framework is subscribed to the role or
+// has an allocation in it. This file maintains client liveness and the counts derived from it.
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
 import { countAccess, mayHave } from "./access.ts";
 import { isBlocking } from "./blocking.ts";
@@ -7,7 +7,7 @@ import { agentOf, clientOf, frameworkOf, roleOf } from "./lookups.ts";
 import type { AllocatorState, Client, ClientNumber, RoleEntry } from "./model.ts";
 import { ensureRole, forgetRoleIfUnused, noteLive, parentOf, topRoles, withAncestors } from "./role-tree.ts";
 
-/** The number of the framework's client in that role; made, not subscribed, if there is none. */
+/** Returns the number of the framework's client in `role`. Creates an unsubscribed client if there is none. */
 export function ensureClient(s: AllocatorState, frameworkId: FrameworkId, role: RoleName): ClientNumber {
   const framework = frameworkOf(s, frameworkId);
   const known = framework.clients.get(role);
@@ -19,7 +19,7 @@ export function ensureClient(s: AllocatorState, frameworkId: FrameworkId, role: 
   return number;
 }
 
-/** Brings `live` and what follows from it up to date after a change of the client or its framework. */
+/** Recomputes `live` and the derived counts after a change to the client or its framework. */
 export function refreshLive(s: AllocatorState, number: ClientNumber): void {
   const client = clientOf(s, number);
   const framework = frameworkOf(s, client.frameworkId);
@@ -37,7 +37,7 @@ export function refreshLive(s: AllocatorState, number: ClientNumber): void {
   }
 }
 
-/** Forgets the client if it is neither subscribed nor holds anything, and its role if that leaves nothing of it. */
+/** Removes the client if it is unsubscribed and has no allocation, then removes its role if that is unused too. */
 export function forgetIfUnused(s: AllocatorState, number: ClientNumber): void {
   const client = clientOf(s, number);
   if (client.subscribed || client.agentCount > 0) return;
@@ -48,9 +48,9 @@ export function forgetIfUnused(s: AllocatorState, number: ClientNumber): void {
 }
 
 /**
- * A client that begins to compete takes its turn among equals after those who were given least, and so does a role that
- * begins to compete by it, at every level. Otherwise a newcomer that declines everything would be preferred until it
- * had been offered as much as the oldest.
+ * Raises the allocation count of a client that becomes live to the lowest count among its peers, and does the same for
+ * every role that becomes live with it. Otherwise a new client that declines everything would win all ties until it had
+ * received as many offers as the existing clients.
  */
 function catchUp(s: AllocatorState, client: Client): void {
   const role = roleOf(s, client.role);
@@ -65,7 +65,7 @@ function catchUp(s: AllocatorState, client: Client): void {
   }
 }
 
-/** Those who compete with the role: its siblings, and the frameworks of the role above. */
+/** Returns the role's competitors: its live siblings and its parent's own frameworks. */
 function liveSiblings(s: AllocatorState, role: RoleName): readonly Turns[] {
   const parent = parentOf(role);
   if (parent === null) return liveRoles(s, topRoles(s));
@@ -95,7 +95,7 @@ interface Turns {
 function raise(newcomer: Turns, peers: Iterable<Turns>): void {
   let least = Number.POSITIVE_INFINITY;
   for (const { given } of peers) {
-    // The usual case when thousands subscribe at once, which would otherwise take quadratic time.
+    // Return early: thousands of clients subscribing at once would otherwise take quadratic time.
     if (given <= newcomer.given) return;
     if (given < least) least = given;
   }

@@ -1,18 +1,21 @@
-// What RESERVE, UNRESERVE, CREATE and DESTROY make of resources: a reservation is put on a stack of reservations or
-// taken off it, a persistent volume is made of reserved disk or becomes it again. All of them only change what keeps
-// resources apart, never how much there is. Whether somebody may do it is for the state.
+// Resource conversions for RESERVE, UNRESERVE, CREATE and DESTROY: push or pop a reservation, or turn reserved disk
+// into a persistent volume and back. A conversion changes only metadata, never quantities. The state module validates
+// whether an operation is allowed.
 import { type Meta, metaOf, metaText } from "./meta.ts";
 import { contains, type Resource, type Resources, type ResourceValue } from "./resources.ts";
 
 export type ConversionType = "RESERVE" | "UNRESERVE" | "CREATE" | "DESTROY";
 
-/** One resource that becomes another one of the same name and value. */
+/** A resource before and after a conversion. Name and value are the same. */
 export interface Converted {
   readonly from: Resource;
   readonly to: Resource;
 }
 
-/** In the order of the resources, each of which must be such as the operation makes or takes away. */
+/**
+ * Returns one conversion per resource, in order. Each resource must have the reservation or volume that the operation
+ * adds or removes.
+ */
 export function conversionsOf(type: ConversionType, resources: Resources): readonly Converted[] {
   return resources.map((resource) => {
     const plainer = { ...resource, meta: metaText(plainerOf(type, metaOf(resource.meta))) };
@@ -22,7 +25,7 @@ export function conversionsOf(type: ConversionType, resources: Resources): reado
   });
 }
 
-/** Persistent volumes and whole disks are used as a whole or not at all. */
+/** Like `contains`, but persistent volumes and indivisible disks must be used in full. */
 export function containsWhole(from: Resources, wanted: Resources): boolean {
   if (!contains(from, wanted)) return false;
   return wanted.every((resource) => !isIndivisible(metaOf(resource.meta)) || isWholeIn(from, resource));
@@ -51,7 +54,7 @@ function plainerOf(type: ConversionType, meta: Meta): Meta {
   return outer.length === 0 ? rest : { ...meta, reservations: outer };
 }
 
-/** The disk's source stays. */
+/** Keeps the disk's source. */
 function withoutVolume(meta: Meta): Meta {
   const { shared: _shared, ...unshared } = meta;
   const { persistence: _persistence, volume: _volume, ...disk } = meta.disk ?? {};

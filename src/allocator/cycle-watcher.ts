@@ -1,4 +1,4 @@
-// What a cycle tells of its decisions to whoever asks why: see explain.ts.
+// The observer interface through which an allocation cycle reports its decisions to explain.ts.
 import type { AgentId } from "../kernel/ids.ts";
 import type { Withheld } from "./access.ts";
 import type { UnmetDemand } from "./demands.ts";
@@ -8,56 +8,56 @@ import type { RankedClient, Ranking } from "./ranking.ts";
 import type { Minimum } from "./requirements.ts";
 import type { Resources } from "./resources.ts";
 
-/** Why an agent is offered to nobody in a cycle. */
+/** Why a cycle skips an agent for all frameworks. */
 export type ClosedReason =
   | { readonly kind: "inactive" }
-  /** Its host is not on the operator's list. */
+  /** The agent's host is not on the operator's allowlist. */
   | { readonly kind: "not-whitelisted" }
   | { readonly kind: "nothing-free" }
-  /** Nobody competes, or nobody who may have this agent's GPUs or is aware of its region. */
+  /** There is no live client, or none with the GPU or region capability that the agent requires. */
   | { readonly kind: "nobody-competes" }
   | { readonly kind: "below-minimum"; readonly minimum: Minimum }
-  /** Everyone who competes asks for something else: attributes, or more than is free. */
+  /** Every contender's offer constraints or minimum resources exclude the agent. */
   | { readonly kind: "all-excluded" }
-  /** Everyone who competes has a filter that covers what is free, or asks for something else. */
+  /** Every contender has a filter that covers the free resources, or has requirements that exclude the agent. */
   | { readonly kind: "all-refused" }
-  /** The cycle has made as many offers as it may; the next one goes on here. */
+  /** The cycle has reached its offer limit. The next cycle continues at this agent. */
   | { readonly kind: "cycle-full" };
 
-/** Why a client that competes is not given an agent that somebody may have. */
+/** Why a live client is not offered an agent that the cycle did not skip. */
 export type Refusal =
   | Withheld
   /**
-   * All that is free is reserved for other roles, or of a kind that the framework does not take, or a shared volume
-   * that somebody holds, of which alone no offer is made.
+   * All free resources are reserved for other roles, need a capability that the framework lacks, or are shared volumes
+   * in use, which are never offered on their own.
    */
   | { readonly kind: "not-for-it"; readonly free: Resources }
-  /** What it could have of it exceeds a limit of its role, or is held back for the guarantees of others. */
+  /** The offer would exceed a quota limit, or the resources are headroom for other roles' guarantees. */
   | { readonly kind: "quota"; readonly bounds: readonly QuotaBound[] }
   | UnmetDemand
   | { readonly kind: "filter"; readonly filter: Filter };
 
-/** What keeps an agent from a client. */
+/** The reasons why a client is not offered an agent, or only part of it. */
 export interface Obstacles {
-  /** Empty if the client is given something of the agent in its turn. */
+  /** Empty if the client gets an offer when the sorter reaches it. */
   readonly refusals: readonly Refusal[];
-  /** Which quotas keep some of it from the client all the same. */
+  /** The quotas that reduce that offer. */
   readonly heldBack: readonly QuotaBound[];
 }
 
-/** Told what a cycle decides and why, in the order of the decisions. Must not change anything. */
+/** Receives a cycle's decisions in order. An observer must not modify anything. */
 export interface CycleWatcher {
   /**
-   * After the agents that it does not look at have been closed.
-   * @param obstaclesTo what keeps an agent from a client at this point of the cycle
+   * Called after the initially skipped agents have been reported.
+   * @param obstaclesTo computes a client's obstacles on an agent at the current point of the cycle
    */
   begins(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void;
   closed(agentId: AgentId, reason: ClosedReason): void;
-  /** What of the agent no guarantee asks for is given away now. */
+  /** Called when the second stage, which allocates beyond guarantees, reaches the agent. */
   reached(agentId: AgentId): void;
-  /** The client's turn has come to have something of the agent: those of one agent come in the order of their turns. */
+  /** Called for each client that is considered for the agent, in sort order. */
   asked(agentId: AgentId, client: RankedClient): void;
   given(agentId: AgentId, client: RankedClient, resources: Resources): void;
-  /** By an optimistic offer, after all that is given. */
+  /** Called for each optimistic offer, after all regular allocations. */
   shown(agentId: AgentId, client: RankedClient, resources: Resources): void;
 }

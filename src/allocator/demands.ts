@@ -1,6 +1,5 @@
-// What frameworks ask of an agent in each role: offer constraints that its attributes must satisfy, and least amounts
-// that an offer must hold. Read anew for each cycle from what the caller says of frameworks and agents; while nothing
-// of it has changed, an agent that nobody may have costs a few comparisons.
+// Checks agents against each client's requirements: offer constraints and minimum allocatable resources. A checker is
+// built for every cycle. While its inputs are unchanged, an agent that all clients exclude costs a few comparisons.
 import type { AgentId } from "../kernel/ids.ts";
 import { type Access, countAccess, countFor, mayHave, noAccessCounts } from "./access.ts";
 import { isBlocking } from "./blocking.ts";
@@ -13,11 +12,11 @@ import type { Minimum, RequirementsSource } from "./requirements.ts";
 import { type Resources, scalarOf } from "./resources.ts";
 import { Work } from "./work.ts";
 
-/** Why a client may not have an agent, as far as it is its own wish. */
+/** A requirement of the client that the agent does not meet. */
 export type UnmetDemand =
-  /** One failure for each group of its constraints. */
+  /** One failure per constraint group. */
   | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
-  /** For each alternative what is missing: thousandths by name. */
+  /** The shortfall for each alternative, in thousandths by resource name. */
   | {
       readonly kind: "minimum";
       readonly minimum: Minimum;
@@ -26,28 +25,28 @@ export type UnmetDemand =
 
 interface Demand {
   readonly constraints: RoleConstraints | null;
-  /** Place in `minimums`. */
+  /** Index into `#minimums`. */
   readonly minimum: number;
   readonly access: Access;
 }
 
-/** Place of the cycle's own minimum. */
+/** The index of the cluster-wide minimum. */
 const GLOBAL = 0;
 
-/** The agent that is looked at, and what has been worked out of it. */
+/** The agent being checked, with memoized results. */
 interface Candidate {
   readonly agentId: AgentId;
   readonly offer: Resources;
   readonly slot: AgentSlot;
-  /** By place of the minimum. */
+  /** Whether the offer meets each minimum, by index. */
   readonly reached: boolean[];
 }
 
 export class Demands {
   readonly #minimums: Minimum[];
-  /** By text: equal ones share a place. */
+  /** Indexes into `#minimums` by JSON, so that equal minimums share an entry. */
   readonly #places: Map<string, number> = new Map();
-  /** Live clients that ask for something. */
+  /** The live clients that have requirements. */
   readonly #byClient: Map<ClientNumber, Demand> = new Map();
   readonly #demanding = noAccessCounts();
   readonly #source: RequirementsSource | null;
@@ -57,8 +56,8 @@ export class Demands {
   #candidate: Candidate | null = null;
 
   /**
-   * @param minimum the cycle's own
-   * @param work is told what has to be worked out anew
+   * @param minimum the cluster-wide minimum
+   * @param work is charged for results that are not cached
    */
   constructor(
     s: AllocatorState,
@@ -83,19 +82,19 @@ export class Demands {
     this.#round = this.#cache.roundOf(members.flat());
   }
 
-  /** Whether no client asks for more than the cycle's own minimum. */
+  /** Whether no client has requirements of its own. */
   get areNone(): boolean {
     return this.#byClient.size === 0;
   }
 
-  /** Whether something had to be left open, for evaluating it would have been too much work for now. */
+  /** Whether constraint evaluation has run out of budget in this cycle. */
   get isBehind(): boolean {
     return this.#cache.isBehind;
   }
 
   /**
-   * How many of those who could have the agent, filters aside, are kept from it by what they ask for.
-   * @param contenders how many could
+   * Returns how many contenders exclude the agent through their requirements, ignoring filters.
+   * @param contenders the agent's total number of contenders
    */
   keptAwayCount(agentId: AgentId, agent: AgentEntry, contenders: number): number {
     const demanding = countFor(this.#demanding, agent);
@@ -104,12 +103,12 @@ export class Demands {
     return demanding === 0 ? short : short + this.#demandingKeptAway(agentId, agent);
   }
 
-  /** Null if it has none, or if nobody said what agents are. */
+  /** Returns null if the agent has no region or there is no requirements source. */
   regionOf(agentId: AgentId): string | null {
     return this.#factsOf(agentId).region;
   }
 
-  /** How many of those that are kept away by what they ask for are counted in the agent's `blocked` too; never less. */
+  /** Returns an upper bound on the excluded clients that the agent's `blocked` also counts. */
   keptAwayAndBlockedCount(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
     const isShort = !reaches(agent.free, this.#minimums[GLOBAL] ?? []);
@@ -123,29 +122,32 @@ export class Demands {
     return count;
   }
 
-  /** Whether what is free is enough for somebody who competes. */
+  /** Whether the free resources meet at least one contender's minimum. */
   isEnoughForSomebody(free: Resources, contenders: number): boolean {
     const asked = contenders > this.#byClient.size ? [GLOBAL] : [];
     for (const { minimum } of this.#byClient.values()) asked.push(minimum);
     return asked.some((place) => reaches(free, this.#minimums[place] ?? []));
   }
 
-  /** Whether nobody asks for so little; false if that would have to be looked up. */
+  /**
+   * Whether the resources are below every client's minimum. Conservatively false if any client has its own
+   * requirements.
+   */
   isTooLittle(rest: Resources): boolean {
     return this.areNone && !reaches(rest, this.#minimums[GLOBAL] ?? []);
   }
 
-  /** Whether the client's own wishes keep the offer of what the agent has from it. */
+  /** Whether the client's requirements exclude this offer. */
   keepsAway(number: ClientNumber, agentId: AgentId, offer: Resources): boolean {
     return this.#isUnmet(this.#byClient.get(number), this.#candidateOf(agentId, offer));
   }
 
-  /** The least that an offer to the client must hold. */
+  /** Returns the client's minimum allocatable resources. */
   minimumOf(number: ClientNumber): Minimum {
     return this.#minimums[this.#byClient.get(number)?.minimum ?? GLOBAL] ?? [];
   }
 
-  /** Why they do, null if they do not. */
+  /** Returns the requirement that excludes this offer, or null. */
   unmet(number: ClientNumber, agentId: AgentId, offer: Resources): UnmetDemand | null {
     const demand = this.#byClient.get(number);
     const constraints = demand?.constraints ?? null;
@@ -166,7 +168,7 @@ export class Demands {
     return !candidate.reached[place];
   }
 
-  /** Remembered as long as clients, agent and what is free there stay the same ones. */
+  /** The count is cached while the clients, the agent's properties and its free resources are unchanged. */
   #demandingKeptAway(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
     const { slot } = candidate;
@@ -222,7 +224,7 @@ export class Demands {
 
 const NO_FACTS: AgentFacts = { hostname: "", region: null, zone: null, attributes: [] };
 
-/** Whether one of the alternatives is there in full. */
+/** Whether the resources contain at least one of the minimum's alternatives. */
 export function reaches(free: Resources, minimum: Minimum): boolean {
   for (const set of minimum) if (reachesSet(free, set)) return true;
   return minimum.length === 0;
@@ -233,7 +235,7 @@ function reachesSet(free: Resources, set: Readonly<Record<string, number>>): boo
   return true;
 }
 
-/** What of the set is missing: thousandths by name. */
+/** Returns the shortfall against `set`, in thousandths by resource name. */
 export function lacking(
   free: Resources,
   set: Readonly<Record<string, number>>,

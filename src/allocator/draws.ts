@@ -1,9 +1,9 @@
-// Whose turn it is where chance decides: from a seed, so that the same state gives the same offers again.
+// The random sorter. It is seeded, so the same state and seed produce the same offers.
 import type { Random } from "../kernel/ports.ts";
 import { below, seededRandom } from "../kernel/random.ts";
 import type { AllocateOptions } from "./model.ts";
 
-/** Moves one of those from the place on to the place: drawn by their weights. */
+/** One step of a weighted shuffle: swaps a random element at or after `index` into `index`. */
 export type Draws = (list: Weighted[], place: number) => void;
 
 interface Weighted {
@@ -32,7 +32,7 @@ function drawsFrom(random: Random, choose: Choice): Draws {
   };
 }
 
-/** Frameworks have no weight. */
+/** Frameworks have no weights, so they are picked uniformly. */
 function anyPlace(random: Random, list: readonly Weighted[], from: number): number {
   return from + below(random, list.length - from);
 }

@@ -1,15 +1,15 @@
-// When filters end: a bucket for each moment and a heap of the moments. Clearing a filter only lowers its bucket's
-// count; a bucket goes when its count is 0, and its moment leaves the heap when it comes to the top or when most of
-// the heap is out of date.
+// The expiry queue of offer filters: one bucket per expiry time, and a min-heap of those times. Clearing a filter only
+// decrements its bucket's count, and an empty bucket is deleted. Stale heap entries are dropped when they reach the top
+// or make up most of the heap.
 import { present } from "../kernel/assert.ts";
 import { heapPop, heapPush } from "../kernel/heap.ts";
 import type { AgentId, Millis } from "../kernel/ids.ts";
 import type { AllocatorState, ClientNumber, Expiries, ExpiryBucket } from "./model.ts";
 
-/** Moments in the heap before it is worth the trouble to look for those out of date. */
+/** The number of extra stale entries tolerated before the heap is rebuilt. */
 const HEAP_SLACK_COUNT = 16;
 
-/** When the first filter ends; null if there is none. */
+/** Returns the earliest expiry time, or null if there are no filters. */
 export function nextFilterExpiry(s: AllocatorState): Millis | null {
   return s.expiries.heap[0] ?? null;
 }
@@ -31,23 +31,23 @@ export function scheduleExpiry(
   bucket.clients.push(number);
 }
 
-/** One filter that was to end then is gone. */
+/** Records that a filter expiring at `until` was removed. */
 export function cancelExpiry(expiries: Expiries, until: Millis): void {
-  const bucket = present(expiries.buckets.get(until), "no filter ends then", { until });
+  const bucket = present(expiries.buckets.get(until), "no filter expires at this time", { until });
   bucket.count--;
   if (bucket.count > 0) return;
   expiries.buckets.delete(until);
   trimHeap(expiries);
 }
 
-/** Takes out the earliest bucket if its moment has come. */
+/** Removes and returns the earliest bucket if it is due. */
 export function takeDueBucket(
   expiries: Expiries,
   now: Millis,
 ): { readonly until: Millis; readonly bucket: ExpiryBucket } | null {
   const until = expiries.heap[0];
   if (until === undefined || until > now) return null;
-  const bucket = present(expiries.buckets.get(until), "the earliest moment has no filters", { until });
+  const bucket = present(expiries.buckets.get(until), "the earliest expiry time has no bucket", { until });
   expiries.buckets.delete(until);
   trimHeap(expiries);
   return { until, bucket };

@@ -1,5 +1,5 @@
-// Why a framework gets the offers that it gets: a cycle is run with a watcher beside it, so that what is said here comes
-// from the code that allocates and nothing is worked out a second way. For one framework at one moment; costs a cycle.
+// Explains why a framework does or does not get offers. It runs one real allocation cycle with an observer, so the
+// explanation cannot diverge from the allocator's behavior.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { allocate } from "./allocate.ts";
 import { offerableTo } from "./blocking.ts";
@@ -13,91 +13,97 @@ import { dominantShare } from "./shares.ts";
 
 export interface Explanation {
   readonly frameworkId: FrameworkId;
-  /** False while it is disconnected: it gets no offers then. */
+  /** False while the framework is disconnected and gets no offers. */
   readonly active: boolean;
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly roles: readonly RoleStanding[];
-  /** In the order of the cycle; agents that it does not concern come first. */
+  /** In the order of the cycle, with skipped agents first. */
   readonly agents: readonly AgentVerdict[];
 }
 
-/** How a framework stands in one of its roles before the cycle. */
+/** A framework's status in one of its roles before the cycle. */
 export interface RoleStanding {
   readonly role: RoleName;
-  /** "left": it has dropped the role and still holds something there. */
+  /** "left": the framework has unsubscribed from the role but still has an allocation in it. */
   readonly status: "competes" | "suppressed" | "left" | "inactive";
-  /** Its own share in that role. */
+  /** The framework's dominant share in this role. */
   readonly share: DominantShare;
-  /** From the top of the tree of roles down to the framework; empty unless it competes. */
+  /** The path from the top of the role tree to the framework. Empty unless the status is "competes". */
   readonly levels: readonly Level[];
-  /** Where optimistic offers are made, unless it has an offer there or does not compete. */
+  /** Set if optimistic offers are enabled and the client is live and has no outstanding offer. */
   readonly waiting?: Waiting;
 }
 
-/** It has had no offer since then, and sees what others hold without using it from then on. */
+/**
+ * The client has had no offer since `since`. From `seesAllFrom`, it gets optimistic offers of resources that are
+ * offered to other frameworks.
+ */
 export interface Waiting {
   readonly since: Millis;
   readonly seesAllFrom: Millis;
 }
 
-/** One choice on the way down the tree: between roles, or between the frameworks of a role. */
+/** One level of the sorter tree: sibling roles, or the frameworks of a role. */
 export interface Level {
   /** The role, `role/.` for the role's own frameworks, or the framework's id. */
   readonly name: string;
-  /** 1 is the one whose turn comes first. Null where turns are drawn, for each agent anew: see AgentVerdict. */
+  /** The 1-based position in sort order. Null with the random sorter, which shuffles per agent; see AgentVerdict. */
   readonly position: number | null;
-  /** Where turns are drawn: how likely it is drawn first, up to 1. */
+  /** With the random sorter: the probability of being picked first. */
   readonly chance?: number;
   readonly of: number;
-  /** Those whose turn comes before, the first first; at most AHEAD_NAMES_MAX. None where turns are drawn. */
+  /** The first AHEAD_NAMES_MAX competitors that sort earlier, in order. Empty with the random sorter. */
   readonly ahead: readonly Standing[];
   readonly own: Standing;
 }
 
 export interface Standing {
   readonly name: string;
-  /** Dominant share divided by weight, 0 and up: for display. What decides is compared exactly. */
+  /** The dominant share divided by the weight, for display. The sorter compares exact fractions. */
   readonly weightedShare: number;
-  /** Thousandths; 1 for frameworks, which have no weight. */
+  /** In thousandths; 1 for frameworks, which have no weight. */
   readonly weight: number;
-  /** How often it was given something: decides between equal shares. */
+  /** The allocation count, which breaks ties between equal shares. */
   readonly given: number;
 }
 
 export interface AgentVerdict {
   readonly agentId: AgentId;
   readonly free: Resources;
-  readonly verdict: /** What the framework is given of it: in one of its roles, or different parts in several. */
+  readonly verdict: /** The framework is offered resources on this agent, in one or more of its roles. */
     | { readonly kind: "offered"; readonly parts: readonly OfferedPart[] }
-    /** Another one's turn came first. */
+    /** Another client came first in sort order. */
     | { readonly kind: "outranked"; readonly by: FrameworkId; readonly role: RoleName }
-    /** In each role in which it competes something keeps the agent from it. */
+    /** The framework has an obstacle on this agent in every role in which it competes. */
     | { readonly kind: "refused"; readonly reasons: readonly RoleRefusal[] }
     | {
         readonly kind: "closed";
         readonly reason: ClosedReason;
-        /** Further reasons that are the agent's, whoever asks. */
+        /** Further reasons that apply to the agent regardless of the framework. */
         readonly also?: readonly AgentReason[];
         readonly own: readonly RoleRefusal[];
       }
-    /** It competes in no role. */
+    /** The framework competes in no role. */
     | { readonly kind: "not-competing" };
   /**
-   * What the wanted resources lack of what is offered, or else of what is free, and of the agent's whole; empty if they fit
-   * or nothing is wanted.
+   * The shortfall of the requested resources against the offer (or the free resources if there is no offer), and
+   * against the agent's total. Empty if the request fits or is empty.
    */
   readonly lacksFree: Resources;
   readonly lacksTotal: Resources;
-  /** Where turns are drawn, of an agent of which somebody had a turn. */
+  /** With the random sorter: set if any client was considered for this agent. */
   readonly drawn?: DrawnTurns;
 }
 
-/** Whose turns the cycle drew at an agent, until nothing was left of it or nobody might have the rest. */
+/**
+ * The clients that the random sorter picked for an agent, until it was fully allocated or no client could take the
+ * rest.
+ */
 export interface DrawnTurns {
-  /** The first first; at most AHEAD_NAMES_MAX. */
+  /** The first AHEAD_NAMES_MAX picks, in order. */
   readonly turns: readonly Turn[];
   readonly of: number;
-  /** Which of them was the framework's first; null if there was none: others had taken all by then. */
+  /** The 1-based position of the framework's first pick. Null if the agent was fully allocated before that. */
   readonly own: number | null;
 }
 
@@ -106,30 +112,30 @@ export interface Turn {
   readonly role: RoleName;
 }
 
-/** Of the agent alone. */
+/** Skip reasons that depend only on the agent. */
 export type AgentReason = "inactive" | "not-whitelisted" | "nothing-free";
 
 export interface OfferedPart {
   readonly role: RoleName;
   readonly resources: Resources;
-  /** An optimistic offer: others hold some of it and may use it first. */
+  /** An optimistic offer: other frameworks have offers for some of these resources and may accept first. */
   readonly optimistic?: true;
-  /** The quotas that keep the rest of what is free from it. */
+  /** The quotas that withhold the rest of the free resources. */
   readonly heldBack?: readonly QuotaBound[];
 }
 
-/** One thing that keeps an agent from a role; there may be several, and without all of them it would have it in its turn. */
+/** One obstacle for one role. With all of a role's obstacles removed, it gets an offer when the sorter reaches it. */
 export interface RoleRefusal {
   readonly role: RoleName;
   readonly reason: Refusal;
 }
 
-/** Names of those ahead that are listed at a level. */
+/** The maximum number of competitors listed per level. */
 export const AHEAD_NAMES_MAX = 10;
 
 /**
- * @param wanted what a task of the framework needs; nothing if that is not the question
- * @param options those of the cycle that is asked about
+ * @param requested the resources that a task needs; empty to skip the fit check
+ * @param options the options of the cycle to explain
  */
 export function explain(
   s: AllocatorState,
@@ -162,7 +168,7 @@ function waitingOf(
   return { since: waitsSince, seesAllFrom: (waitsSince + optimisticAfterMs) as Millis };
 }
 
-/** What a cycle decided that concerns one framework. */
+/** Records the decisions of a cycle that concern one framework. */
 class CycleRecord implements CycleWatcher {
   private readonly s: AllocatorState;
   private readonly frameworkId: FrameworkId;
@@ -191,7 +197,10 @@ class CycleRecord implements CycleWatcher {
     for (const agentId of this.s.agents.keys()) this.reached(agentId);
   }
 
-  /** What a guarantee held back before it was met counts, and otherwise what offers of this cycle have led to. */
+  /**
+   * Keeps obstacles found at the start of the cycle, such as headroom for a guarantee that has been satisfied since.
+   * Otherwise recomputes them to reflect this cycle's allocations.
+   */
   reached(agentId: AgentId): void {
     const known = this.obstacles.get(agentId) ?? new Map<RoleName, Obstacles>();
     for (const role of this.levels.keys()) {
@@ -258,7 +267,7 @@ class CycleRecord implements CycleWatcher {
     const { free, total } = this.s.agents.get(agentId) ?? { free: NO_RESOURCES, total: NO_RESOURCES };
     const offered = [...(this.offered.get(agentId)?.values() ?? [])];
     const lacks = offered.map(({ resources }) => without(wanted, resources));
-    // A task takes what it needs from offers of one role.
+    // A task can only combine offers of one role.
     const lacksFree = lacks.find((each) => each.length === 0) ?? lacks[0] ?? without(wanted, free);
     const drawn = this.drawn.get(agentId);
     return {
@@ -335,14 +344,14 @@ function levelsDownTo(ranking: Ranking, role: RoleName, frameworkId: FrameworkId
   }
 }
 
-/** Whether the role's frameworks are in the group or below it. */
+/** Whether the group or one of its descendants contains the role's frameworks. */
 function leadsTo(group: RankedGroup, role: RoleName): boolean {
   return (
     group.clients.some((client) => client.role === role) || group.groups.some((below) => leadsTo(below, role))
   );
 }
 
-/** What is drawn is drawn by weight; frameworks have none, so that each is as likely as any other. */
+/** The random sorter picks roles by weight and frameworks uniformly. */
 function levelOf(standings: readonly Standing[], at: number, isDrawn: boolean): Level {
   const own = standings[at] ?? { name: "", weightedShare: 0, weight: 1, given: 0 };
   if (isDrawn) {

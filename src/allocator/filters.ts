@@ -1,5 +1,5 @@
-// Filters: a refusal keeps from a (framework, role) the offers of that agent that are a subset of what was refused,
-// until it ends. Which refusals make a filter, and for how long, is for the state to say.
+// Offer filters. After a framework declines resources, its role gets no offer for a subset of them on that agent until
+// the filter expires. The state module decides when to add a filter and for how long.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { minOf } from "../kernel/lists.ts";
@@ -11,8 +11,8 @@ import type { AgentEntry, AllocatorState, ClientNumber, Filter } from "./model.t
 import { contains, equal, type Resources } from "./resources.ts";
 
 /**
- * Keeps subsets of the resources from the client until then. Does nothing if the framework is no longer in that role.
- * A filter that blocks no more and lasts no longer than another is not kept.
+ * Filters subsets of `resources` for the client until `until`. Does nothing if the framework has left the role. A
+ * filter is dropped if another one covers its resources for at least as long.
  */
 export function addFilter(
   s: AllocatorState,
@@ -22,7 +22,7 @@ export function addFilter(
   resources: Resources,
   until: Millis,
 ): void {
-  assert(Number.isSafeInteger(until), "a filter's end is not a time", { until });
+  assert(Number.isSafeInteger(until), "filter expiry is not a valid time", { until });
   const agent = agentOf(s, agentId);
   const number = frameworkOf(s, frameworkId).clients.get(role);
   if (number === undefined || !clientOf(s, number).subscribed) return;
@@ -36,7 +36,7 @@ export function addFilter(
   replaceFilters(s, agentId, number, [...kept, { resources: sharedWith(agent, resources), until, blocks }]);
 }
 
-/** Ends the filters whose time has come: those with `until <= now`. */
+/** Removes the filters with `until <= now`. */
 export function expireFilters(s: AllocatorState, now: Millis): void {
   for (let due = takeDueBucket(s.expiries, now); due !== null; due = takeDueBucket(s.expiries, now)) {
     const { until, bucket } = due;
@@ -54,7 +54,7 @@ export function expireFilters(s: AllocatorState, now: Millis): void {
   }
 }
 
-/** Ends the framework's filters in that role; in all its roles if the role is null. */
+/** Removes the framework's filters in `role`, or in all roles if `role` is null. */
 export function clearFilters(s: AllocatorState, frameworkId: FrameworkId, role: RoleName | null): void {
   for (const [name, number] of frameworkOf(s, frameworkId).clients) {
     if (role === null || name === role) clearFiltersOfClient(s, number);
@@ -65,7 +65,7 @@ export function clearFiltersOfClient(s: AllocatorState, number: ClientNumber): v
   for (const agentId of [...clientOf(s, number).filtered.keys()]) clearFiltersOn(s, agentId, number);
 }
 
-/** Ends all filters on the agent. */
+/** Removes all filters on the agent. */
 export function clearFiltersOfAgent(
   s: AllocatorState,
   agentId: AgentId,
@@ -79,7 +79,10 @@ function clearFiltersOn(s: AllocatorState, agentId: AgentId, number: ClientNumbe
   replaceFilters(s, agentId, number, []);
 }
 
-/** Where most refuse all that is free, one list of it serves all their filters. */
+/**
+ * Reuses the agent's `total` or `free` array if it equals `resources`. This saves memory, because most filters cover
+ * all free resources.
+ */
 export function sharedWith(
   { total, free }: Pick<AgentEntry, "total" | "free">,
   resources: Resources,
@@ -88,7 +91,7 @@ export function sharedWith(
   return equal(resources, free) ? free : resources;
 }
 
-/** Drops the filter that ends first if there are as many as there may be. */
+/** Drops the filter that expires first if the list is full. */
 function withRoomForOne(filters: Filter[]): Filter[] {
   if (filters.length < FILTERS_PER_AGENT_COUNT_MAX) return filters;
   const first = minOf(filters.map((filter) => filter.until));

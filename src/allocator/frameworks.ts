@@ -1,4 +1,4 @@
-// Frameworks as the allocator sees them: their roles, what they suppress, what they are capable of.
+// Tracks each framework's roles, suppressed roles and capabilities.
 import { assert } from "../kernel/assert.ts";
 import { compareText, type FrameworkId, type RoleName } from "../kernel/ids.ts";
 import { type Access, countAccess } from "./access.ts";
@@ -16,9 +16,9 @@ import {
 } from "./model.ts";
 import { ensureRole, forgetRoleIfUnused } from "./role-tree.ts";
 
-/** A framework that subscribes for the first time; active at once. */
+/** Adds a newly subscribed framework as active. */
 export function addFramework(s: AllocatorState, frameworkId: FrameworkId, terms: FrameworkTerms): void {
-  assert(!s.frameworks.has(frameworkId), "the allocator knows that framework already", { frameworkId });
+  assert(!s.frameworks.has(frameworkId), "framework is already known to the allocator", { frameworkId });
   s.frameworks.set(frameworkId, {
     active: true,
     gpu: false,
@@ -30,8 +30,8 @@ export function addFramework(s: AllocatorState, frameworkId: FrameworkId, terms:
 }
 
 /**
- * Takes the terms instead of the former ones. A role that is left loses its filters and gets no more offers; what is
- * held there stays until it is recovered. A role no longer suppressed keeps its filters.
+ * Replaces the framework's roles, suppressed roles and capabilities. A removed role loses its filters and gets no more
+ * offers, but keeps its allocation until that is recovered. An unsuppressed role keeps its filters.
  */
 export function updateFramework(s: AllocatorState, frameworkId: FrameworkId, terms: FrameworkTerms): void {
   for (const role of terms.roles) ensureClient(s, frameworkId, role);
@@ -48,48 +48,48 @@ export function updateFramework(s: AllocatorState, frameworkId: FrameworkId, ter
   setTakes(s, frameworkId, { ...TAKES_NOTHING_SPECIAL, ...takesOf(terms) });
 }
 
-/** Forgets the framework with its filters. It must hold nothing any more. */
+/** Removes the framework and its filters. All its resources must have been recovered. */
 export function removeFramework(s: AllocatorState, frameworkId: FrameworkId): void {
   const held = [...frameworkOf(s, frameworkId).clients.values()].filter(
     (number) => clientOf(s, number).agentCount > 0,
   );
-  assert(held.length === 0, "a framework that is removed holds resources", { frameworkId });
+  assert(held.length === 0, "cannot remove a framework that has allocated resources", { frameworkId });
   updateFramework(s, frameworkId, { roles: [], suppressed: [], capabilities: { gpu: false } });
   s.frameworks.delete(frameworkId);
 }
 
 /**
- * A framework that is not active (disconnected) gets no offers. Its filters stay: when it has subscribed anew, and so
- * may have forgotten what it refused, call clearFilters as well, which is what Mesos does.
+ * An inactive (disconnected) framework gets no offers but keeps its filters. When it resubscribes, also call
+ * `clearFilters`, as Mesos does: the scheduler may have lost track of the offers it declined.
  */
 export function setFrameworkActive(s: AllocatorState, frameworkId: FrameworkId, active: boolean): void {
   frameworkOf(s, frameworkId).active = active;
   for (const [, number] of clientsByRole(s, frameworkId)) refreshLive(s, number);
 }
 
-/** No offers for these roles until they are revived. Roles that the framework is not in are passed over. */
+/** Stops offers for these roles until they are revived. Ignores roles that the framework is not in. */
 export function suppress(s: AllocatorState, frameworkId: FrameworkId, roles: readonly RoleName[]): void {
   setSuppressed(s, frameworkId, roles, true);
 }
 
-/** Offers again, and the filters of these roles end. Roles that the framework is not in are passed over. */
+/** Resumes offers for these roles and clears their filters. Ignores roles that the framework is not in. */
 export function revive(s: AllocatorState, frameworkId: FrameworkId, roles: readonly RoleName[]): void {
   for (const role of roles) clearFilters(s, frameworkId, role);
   setSuppressed(s, frameworkId, roles, false);
 }
 
-/** @param weightMillis thousandths: 1000 is weight 1, which every role has from the start */
+/** @param weightMillis in thousandths; the default is 1000 */
 export function setWeight(s: AllocatorState, role: RoleName, weightMillis: number): void {
   assert(
     Number.isSafeInteger(weightMillis) && weightMillis > 0 && weightMillis <= WEIGHT_MILLIS_MAX,
-    "a weight is out of bounds",
+    "weight is out of range",
     { role, weightMillis },
   );
   ensureRole(s, role).weightMillis = weightMillis;
   forgetRoleIfUnused(s, role);
 }
 
-/** Whether a framework is in the role or below it, be it only with what it still holds there. */
+/** Whether any framework is subscribed to, or has an allocation in, the role or one of its descendants. */
 export function hasFrameworks(s: AllocatorState, role: RoleName): boolean {
   const entry = s.roles.get(role);
   if (entry === undefined) return false;
@@ -109,7 +109,7 @@ function setSuppressed(
   }
 }
 
-/** In the order of the roles' names: who begins to compete first is no matter of a Map's order. */
+/** Sorted by role name, so that the order in which clients become live does not depend on Map order. */
 function clientsByRole(s: AllocatorState, frameworkId: FrameworkId): [RoleName, ClientNumber][] {
   return [...frameworkOf(s, frameworkId).clients].sort(([a], [b]) => compareText(a, b));
 }
@@ -120,7 +120,7 @@ function takesOf({
   return takes;
 }
 
-/** What its filters cover of an agent's free resources follows from what it can take. */
+/** Also refreshes the filters, because the capabilities determine which free resources a filter must cover to block. */
 function setTakes(s: AllocatorState, frameworkId: FrameworkId, takes: Takes): void {
   const framework = frameworkOf(s, frameworkId);
   const { refined, revocable, shared } = framework.takes;

@@ -1,5 +1,6 @@
-// The allocator: pure, deterministic DRF over roles and frameworks. State keeps an AllocatorState and changes it by the
-// functions here; `allocate` reads it and says what to offer. Time and ids come in as values.
+// The allocator: pure, deterministic, hierarchical DRF over roles and frameworks. The state module owns an
+// AllocatorState and updates it through these functions; `allocate` reads it and returns the offers to make. Time and
+// ids are passed in.
 export {
   addAgent,
   allocatedOn,

@@ -1,68 +1,71 @@
-// Every bound of the allocator, in one place. What exceeds a bound of a message is refused by makeResources as a value.
+// The allocator's limits. `makeResources` returns a validation error for input that exceeds one.
 
-/** Thousandths: 10^9 CPUs, or a petabyte of memory or disk, on one agent. */
+/** In thousandths: 10^9 CPUs, or a petabyte of memory or disk, on one agent. */
 export const SCALAR_MILLIS_MAX = 1_000_000_000_000;
 
-/** Largest end of a range; one less than the largest exact integer, so that `end + 1` is exact. */
+/** The largest range end. One less than the largest safe integer, so that `end + 1` is exact. */
 export const RANGE_END_MAX = Number.MAX_SAFE_INTEGER - 1;
 
-/** Ranges in one resource, after merging. */
+/** Maximum ranges in one resource, after merging. */
 export const RANGES_COUNT_MAX = 10_000;
 
-/** Items in one set. */
+/** Maximum items in one set. */
 export const SET_ITEMS_COUNT_MAX = 10_000;
 
-/** Different resources (pairs of name and meta) of one agent, task or offer. */
+/** Maximum distinct resources (by name and metadata) in one agent, task or offer. */
 export const RESOURCES_COUNT_MAX = 1_000;
 
-/** Characters in a resource's name and in an item of a set. */
+/** Maximum length of a resource name or a set item. */
 export const NAME_CHARACTERS_MAX = 255;
 
-/** Characters of a `--resources` text. */
+/** Maximum length of a `--resources` value. */
 export const TEXT_CHARACTERS_MAX = 100_000;
 
-/** Filters of one framework's role on one agent; beyond it the one that ends first is dropped. */
+/** Maximum filters per client and agent. Beyond that, the filter that expires first is dropped. */
 export const FILTERS_PER_AGENT_COUNT_MAX = 16;
 
-/** Thousandths: weight 1, of every role whose weight is not set. */
+/** The default role weight of 1, in thousandths. */
 export const WEIGHT_MILLIS_DEFAULT = 1_000;
 
-/** Thousandths. */
+/** In thousandths. */
 export const WEIGHT_MILLIS_MAX = 1_000_000_000;
 
-/** Allocations of one cycle unless the caller says otherwise. */
+/** The default maximum number of allocations per cycle. */
 export const OFFERS_PER_CYCLE_MAX = 100_000;
 
 /**
- * Copies of one shared volume on an agent with which it is offered no more, and beyond which no task is launched on it:
- * the sum of all copies of the largest volume stays exact.
+ * A shared volume is no longer offered at SHARED_COPIES_OFFERED_MAX copies on an agent, and no task is launched on it
+ * beyond SHARED_COPIES_MAX. This keeps the sum of all copies of the largest volume a safe integer.
  */
 export const SHARED_COPIES_OFFERED_MAX = 2_000;
 export const SHARED_COPIES_MAX = 4_000;
 
-/** Optimistic offers of one cycle beside those; the longest waiting clients come first. */
+/** Maximum optimistic offers per cycle, in addition to regular offers. The longest-waiting clients are served first. */
 export const OPTIMISTIC_OFFERS_PER_CYCLE_MAX = 1_000;
 
-/** Optimistic offers that are out, beside one for each client that has waited. */
+/** Maximum outstanding optimistic offers, plus one per waiting client. */
 export const OPTIMISTIC_OFFERS_MAX = 20_000;
 
 /**
- * Work of one slice of a cycle, but for the last agent's: 1 for an agent that is looked at, 1 for a framework's role that
- * is asked whether it may have it, GRANT_WORK for what is given. About 2 ms on a machine of 2026.
+ * The work budget of one slice, about 2 ms on 2026 hardware; the last agent may exceed it. Visiting an agent costs 1,
+ * considering a client costs 1, and an allocation costs GRANT_WORK.
  */
 export const WORK_PER_SLICE_MAX = 40_000;
 
-/** What it costs to give something and to find the next places of those who were given it. */
+/** The cost of making an allocation and re-sorting the affected client and roles. */
 export const GRANT_WORK = 40;
 
-/** What it costs to ask who has waited about an agent, or whoever is next: most of that is to look up its filters there. */
+/** The cost of considering a client for an optimistic offer, mostly for the filter lookup. */
 export const OPTIMISTIC_ASK_WORK = 4;
 
-/** Slices of a cycle that wait for constraints to be evaluated; then who asks for more than that is passed over in it. */
+/**
+ * Maximum slices per cycle that wait for constraint evaluation. After that, clients with unevaluated constraints are
+ * skipped in this cycle.
+ */
 export const BEHIND_SLICES_MAX = 20;
 
-/** Agents that one slice puts in order, of those that no cycle has seen before. */
+/** Maximum new agents that one slice adds to the sorted agent list. */
 export const NEW_AGENTS_PER_SLICE_MAX = 20_000;
 
-/** From so many live clients on, the slice that ranks them for the first time does nothing else. */
+/** With at least this many live clients, the initial sort gets a slice of its own. */
 export const FIRST_RANKED_ALONE_MIN = 1_000;

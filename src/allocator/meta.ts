@@ -1,13 +1,12 @@
-// What the allocator reads out of a resource's meta: for whom it is reserved, and what a framework must be capable of to
-// be offered it. The meta is the JSON of a Resource that has nothing but what keeps it apart (Mesos' names of fields), so
-// JSON read and written again is the same text.
+// Parses resource metadata for the reservation role and the capabilities that a framework needs. `meta` is the JSON of
+// a Mesos Resource with only its distinguishing fields; parsing and serializing it yields the same string.
 import { asId, type RoleName } from "../kernel/ids.ts";
 import type { Resources } from "./resources.ts";
 
 export interface MetaFacts {
-  /** The role of the innermost reservation: it and the roles below it may have the resource. */
+  /** The role of the most refined reservation. That role and its descendants can use the resource. */
   readonly reservedTo: RoleName | null;
-  /** Reserved more than once: for frameworks with RESERVATION_REFINEMENT alone. */
+  /** Has more than one reservation, so it requires RESERVATION_REFINEMENT. */
   readonly refined: boolean;
   readonly revocable: boolean;
   readonly shared: boolean;
@@ -15,11 +14,11 @@ export interface MetaFacts {
 
 const PLAIN: MetaFacts = { reservedTo: null, refined: false, revocable: false, shared: false };
 
-/** Of what stands there only what is read is named; the rest is carried. */
+/** Declares only the fields that the allocator reads. Other fields are preserved. */
 export interface Meta {
   readonly name?: string;
   readonly type?: string;
-  /** The innermost is the last. */
+  /** The most refined reservation is last. */
   readonly reservations?: readonly Reservation[];
   readonly disk?: Disk;
   readonly revocable?: unknown;
@@ -49,7 +48,7 @@ export function metaOf(meta: string): Meta {
   return meta === "" ? EMPTY : (JSON.parse(meta) as Meta);
 }
 
-/** The text of a meta whose fields stand in the order in which they were read. */
+/** Serializes metadata, preserving the parsed field order. */
 export function metaText(meta: Meta): string {
   const { name: _name, type: _type, ...rest } = meta;
   return Object.keys(rest).length === 0 ? "" : JSON.stringify(meta);
@@ -67,7 +66,7 @@ export function factsOf(meta: string): MetaFacts {
   };
 }
 
-/** Remembers what it has read: for as long as one cycle, in which the same metas come again and again. */
+/** Memoizes `traitsOf` for one cycle, which sees the same metadata many times. */
 export class MetaReader {
   readonly #known: Map<string, MetaFacts> = new Map();
 
@@ -81,17 +80,19 @@ export class MetaReader {
   }
 }
 
-/** Whether all of it is unreserved, not revocable and of no kind of its own. */
+/** Whether no resource has metadata: all are unreserved, non-revocable and without disk info. */
 export function isPlain(resources: Resources): boolean {
   return resources.every(({ meta }) => meta === "");
 }
 
-/** Whether the role is that one or below it. */
+/** Whether `role` is `ancestor` or one of its descendants. */
 export function isWithin(role: RoleName, above: RoleName): boolean {
   return role === above || (role.length > above.length && role.startsWith(`${above}/`));
 }
 
-/** What counts against quotas: neither reserved, for that counts anyhow, nor revocable. */
+/**
+ * Whether allocating the resource consumes quota. Reserved resources are already charged, and revocable ones never are.
+ */
 export function countsAgainstQuota(facts: MetaFacts): boolean {
   return facts.reservedTo === null && !facts.revocable;
 }

@@ -1,5 +1,5 @@
-// The allocator's part of the cluster's state: plain mutable data, changed only by the functions of this folder.
-// Nothing here is worked out from the order of a Map, so a state that was copied or packed behaves as the original.
+// The allocator's part of the cluster state: plain mutable data that only this module modifies. No result depends on
+// Map order, so a copied or deserialized state behaves like the original.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { type AccessCounts, noAccessCounts } from "./access.ts";
 import type { Minimum, RequirementsSource } from "./requirements.ts";
@@ -9,51 +9,55 @@ export interface AllocatorState {
   agents: Map<AgentId, AgentEntry>;
   /** In order of registration. */
   frameworks: Map<FrameworkId, FrameworkEntry>;
-  /** Roles that have a client or a weight of their own, and all roles above them. */
+  /** The roles that have a client, a weight, a quota or a reservation, and their ancestors. */
   roles: Map<RoleName, RoleEntry>;
   clients: Map<ClientNumber, Client>;
-  /** The number that the next client gets; never used again. */
+  /** The next client number. Numbers are never reused. */
   nextClient: ClientNumber;
   /** Roles that have a quota. */
   quotas: Map<RoleName, true>;
-  /** Scalars of all agents, active or not: thousandths by name. */
+  /** The scalar totals of all agents, including inactive ones, in thousandths by resource name. */
   totals: Map<string, number>;
-  /** Active agents that have something free to offer. */
+  /** The active agents that have free resources. */
   withFree: Map<AgentId, true>;
-  /** What is free there of scalars that count against quotas: thousandths by name. Empty while no role has a quota. */
+  /**
+   * The free unreserved, non-revocable scalars on those agents, in thousandths by name. Empty if no role has a quota.
+   */
   offerableSums: Map<string, number>;
-  /** Live clients. */
+  /** The counts of live clients. */
   live: AccessCounts;
   expiries: Expiries;
-  /** The agent last given to a client: the next cycle begins after it. */
+  /** The most recently allocated agent. The next cycle starts after it. */
   lastGiven: AgentId | null;
 }
 
-/** Stands for a (framework, role) pair: a small integer where two strings would be looked up. */
+/** Identifies a (framework, role) pair. An integer key is cheaper to look up than two strings. */
 export type ClientNumber = number;
 
 /**
- * A framework in one of its roles: what competes for agents. Live when its framework is active and the role is
- * subscribed and not suppressed.
+ * A framework in one of its roles: the unit that competes for resources. A client is live if its framework is active
+ * and the role is subscribed and not suppressed.
  */
 export interface Client {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
-  /** False for a role that the framework has left while it still holds resources there. */
+  /** False if the framework has left the role but still has an allocation in it. */
   subscribed: boolean;
   suppressed: boolean;
   live: boolean;
-  /** Scalars offered and used, on all agents: thousandths by name. Holds no zero. */
+  /** The offered and used scalars on all agents, in thousandths by name. Zeros are omitted. */
   allocated: Map<string, number>;
-  /** On how many agents it holds something. */
+  /** The number of agents on which the client has an allocation. */
   agentCount: number;
-  /** How often it was given something. Never falls, so that equals take turns whatever they do with it. */
+  /**
+   * The allocation count. It never decreases, so clients with equal shares alternate whether they accept or decline.
+   */
   given: number;
-  /** The agents on which it has filters. */
+  /** The agents on which the client has filters. */
   filtered: Map<AgentId, true>;
   /**
-   * When its last offer ended, or when it began to compete if that was later. Null while it does not compete, and where
-   * no optimistic offers are made.
+   * When the client's last offer was removed or it became live, whichever is later. Null if the client is not live or
+   * optimistic offers are disabled.
    */
   waitsSince: Millis | null;
 }
@@ -64,45 +68,45 @@ export interface FrameworkEntry {
   gpu: boolean;
   /** Has the REGION_AWARE capability. */
   regionAware: boolean;
-  /** What else it is capable of taking. */
+  /** The capabilities for special resource types. */
   takes: Takes;
   clients: Map<RoleName, ClientNumber>;
 }
 
-/** Kinds of resources that a framework is offered only if it says that it can take them. */
+/** Resource types that are offered only to frameworks with the matching capability. */
 export interface Takes {
-  /** RESERVATION_REFINEMENT: resources that are reserved more than once. */
+  /** RESERVATION_REFINEMENT: resources with more than one reservation. */
   readonly refined: boolean;
-  /** REVOCABLE_RESOURCES: oversubscribed ones, taken back when they are needed. */
+  /** REVOCABLE_RESOURCES: oversubscribed resources, which can be preempted. */
   readonly revocable: boolean;
-  /** SHARED_RESOURCES: volumes that several tasks use at a time. */
+  /** SHARED_RESOURCES: volumes that several tasks can use at once. */
   readonly shared: boolean;
 }
 
 export const TAKES_NOTHING_SPECIAL: Takes = { refined: false, revocable: false, shared: false };
 
 /**
- * A role in the tree of roles: `eng/ads` is below `eng`. It competes with its siblings by what it and all roles below
- * it hold; among the roles below it, its own frameworks compete together as one more child, of weight 1.
+ * A node of the role tree: `eng/ads` is a child of `eng`. A role competes with its siblings by the allocation of its
+ * whole subtree. Its own frameworks compete with its children as one virtual child of weight 1.
  */
 export interface RoleEntry {
   weightMillis: number;
-  /** What it and the roles below it hold, how often they were given something, and how many live clients they have. */
+  /** The allocation, allocation count (`given`) and live client count of the role's subtree. */
   allocated: Map<string, number>;
   given: number;
   liveClients: number;
-  /** The same of its own frameworks alone; equal to it while no role is below. */
+  /** The same values for the role's own frameworks only. Equal to the subtree's values for a leaf role. */
   own: OwnFrameworks;
   clients: Map<ClientNumber, true>;
-  /** The roles one level below. */
+  /** The direct child roles. */
   children: Map<RoleName, true>;
   quota: Quota | null;
-  /** Of what is reserved to it or below it, that which nobody holds; and what is held there of revocable kind. */
+  /** The subtree's unallocated reservations, and its allocated revocable resources. */
   reservedFree: Map<string, number>;
   revocable: Map<string, number>;
 }
 
-/** Thousandths by name. A name that has no limit is not limited. */
+/** In thousandths by resource name. A resource without a limit is unlimited. */
 export interface Quota {
   readonly guarantees: ReadonlyMap<string, number>;
   readonly limits: ReadonlyMap<string, number>;
@@ -116,117 +120,118 @@ export interface OwnFrameworks {
 
 export interface AgentEntry {
   total: Resources;
-  /** Offered and used, by all clients. May exceed the total when that has shrunk. */
+  /** Offered to or used by any client. Can exceed `total` after that has shrunk. */
   allocated: Resources;
-  /** `total` without `allocated`. */
+  /** `total` minus `allocated`. */
   free: Resources;
   active: boolean;
-  /** Has GPUs in its total: withheld from clients without the capability. */
+  /** The agent has GPUs, so it is offered only to clients with GPU_RESOURCES. */
   gpu: boolean;
-  /** In another region than the leading master: withheld from clients that are not region-aware. */
+  /** The agent is outside the leading master's region, so it is offered only to region-aware clients. */
   remote: boolean;
-  /** What each client holds; no empty ones. */
+  /** The allocation of each client. Empty allocations are omitted. */
   allocations: Map<ClientNumber, Resources>;
-  /** No empty lists. */
+  /** Empty lists are omitted. */
   filters: Map<ClientNumber, Filter[]>;
-  /** How many of the clients that could have this agent are live and blocked by a filter. */
+  /** The number of live, eligible clients that a filter blocks from this agent. */
   blocked: number;
 }
 
-/** A refusal: keeps offers that are a subset of `resources` from a client until `until`. */
+/** An offer filter: the client gets no offer for a subset of `resources` until `until`. */
 export interface Filter {
   readonly resources: Resources;
   readonly until: Millis;
-  /** Whether it covers what the agent has to offer now. Kept up while that is not empty. */
+  /** Whether the filter covers the agent's offerable resources. Only maintained while the agent has free resources. */
   blocks: boolean;
 }
 
-/** When filters end. */
+/** The expiry queue of offer filters. */
 export interface Expiries {
-  /** The filters that end at one moment. */
+  /** The filters, grouped by expiry time. */
   buckets: Map<Millis, ExpiryBucket>;
-  /** A binary heap of the keys of `buckets`, earliest first; may hold others below the top. */
+  /** A min-heap of the keys of `buckets`. Entries below the top may be stale. */
   heap: Millis[];
 }
 
 export interface ExpiryBucket {
-  /** How many filters still end then. */
+  /** The number of filters that have not been cleared. */
   count: number;
-  /** Where they were added: agent and client, in two lists of equal length. Cleared filters stay in the lists. */
+  /** Parallel arrays with the agent and client of each filter. Cleared filters are not removed from them. */
   agentIds: AgentId[];
   clients: ClientNumber[];
 }
 
-/** What a framework says of itself, as far as it matters here. */
+/** The parts of a framework's subscription that the allocator uses. */
 export interface FrameworkTerms {
   readonly roles: readonly RoleName[];
-  /** Those not in `roles` are ignored. */
+  /** Roles that are not in `roles` are ignored. */
   readonly suppressed: readonly RoleName[];
   readonly capabilities: { readonly gpu: boolean; readonly regionAware?: boolean } & Partial<Takes>;
 }
 
-/** Resources of one agent for one framework in one role: becomes an offer. */
+/** One agent's resources for one framework and role. Each allocation becomes an offer. */
 export interface Allocation {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
   readonly agentId: AgentId;
   readonly resources: Resources;
-  /** Others hold some of it, or are shown it too: it counts as allocated to nobody. */
+  /** The resources may also be offered to other frameworks, and do not count as allocated. */
   readonly optimistic?: true;
 }
 
-/** An offer that is out. */
+/** An offer that has not been accepted, declined or rescinded. */
 export interface OutstandingOffer extends Allocation {
   readonly madeAt: Millis;
 }
 
-/** What the operator sets for all cycles; what is left out is as in Mesos. */
+/** The operator's allocator settings. The defaults match Mesos. */
 export interface OfferRules {
   /**
-   * An agent's free resources are offered only if they hold all of one of these: thousandths by scalar name. Mesos'
-   * default: 0.01 CPUs, or 32 MB of memory.
+   * Resources are offered only if they contain one of these alternatives, in thousandths by scalar name. Defaults to
+   * 0.01 CPUs or 32 MB of memory.
    */
   readonly minimum?: Minimum;
-  /** Names of resources that do not count in dominant shares; none. */
+  /** Resource names excluded from dominant shares. Empty by default. */
   readonly fairShareExcluded?: ReadonlySet<string>;
-  /** Who is next among roles, and among the frameworks of a role; both "drf". */
+  /** The sorters for roles and for the frameworks of a role. Both default to "drf". */
   readonly roleSorter?: Sorter;
   readonly frameworkSorter?: Sorter;
-  /** Agents of other hosts are offered to nobody; null admits all. */
+  /** Only agents on these hosts are offered. Null allows all hosts. */
   readonly whitelist?: ReadonlySet<string> | null;
   /**
-   * After how long without an offer a framework is shown what others merely hold, and after how long an offer that is
-   * not answered keeps its resources from nobody. Milliseconds; null is never, as in Mesos.
+   * The optimistic offer delay in milliseconds: how long a client waits without an offer before it is offered resources
+   * held in other frameworks' offers, and how long an unanswered offer stays exclusive. Null disables optimistic
+   * offers, as in Mesos.
    */
   readonly optimisticAfterMs?: number | null;
 }
 
-/** "random": each in turn is drawn, roles by their weights, from those who were not asked yet. */
+/** "random" shuffles the candidates: roles by weight, frameworks uniformly. */
 export type Sorter = "drf" | "random";
 
 export interface AllocateOptions extends OfferRules {
-  /** Of what is drawn: the same state and seed give the same offers. */
+  /** The seed of the random sorter. The same state and seed produce the same offers. */
   readonly seed?: string;
-  /** The offers that are out; asked for once a cycle, and only where optimistic offers are made. */
+  /** Returns the outstanding offers. Called once per cycle, and only if optimistic offers are enabled. */
   readonly outstanding?: () => Iterable<OutstandingOffer>;
-  /** What frameworks ask for in their roles; without it they take any agent. */
+  /** The frameworks' offer constraints and minimums. By default, every agent is acceptable. */
   readonly requirements?: RequirementsSource;
   /**
-   * With that many allocations no further agent is begun in this cycle. The next goes on with the agent after, once they
-   * are carried out: without quotas, cycles cut so give together what one that is not cut gives.
+   * The cycle starts no further agent after this many allocations. Once they are applied, the next cycle continues at
+   * the following agent. Without quotas, the truncated cycles together produce the same allocations as one full cycle.
    */
   readonly offersMax?: number;
 }
 
-/** A dominant share, without weight: `numerator / denominator`, both in thousandths, of `resource`. */
+/** An unweighted dominant share of `resource`: `numerator / denominator`, both in thousandths. */
 export interface DominantShare {
-  /** Null when nothing is allocated; the share is then 0/1. */
+  /** Null if nothing is allocated; the share is then 0/1. */
   readonly resource: string | null;
   readonly numerator: bigint;
   readonly denominator: bigint;
 }
 
-/** Whose share: a role's with all its frameworks, or a framework's in one role. */
+/** A role with all its frameworks, or one framework in one role. */
 export type ShareOwner =
   | { readonly role: RoleName }
   | { readonly frameworkId: FrameworkId; readonly role: RoleName };

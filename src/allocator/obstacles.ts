@@ -1,5 +1,5 @@
-// What keeps an agent from a client, for whoever asks why. Each obstacle is found as if those before it were gone, so that
-// without all of them the cycle gives the client the agent when its turn comes, and with any of them it does not.
+// Lists the reasons why a client is not offered an agent. Each check assumes that the earlier obstacles are removed, so
+// the list is exact: the client gets an offer when the sorter reaches it if and only if the list is empty.
 import type { AgentId, Millis } from "../kernel/ids.ts";
 import { withheld } from "./access.ts";
 import { offerable } from "./blocking.ts";
@@ -13,13 +13,13 @@ import type { Minimum } from "./requirements.ts";
 import { contains, type Resource, type Resources, sum } from "./resources.ts";
 import { isHeldAnyway } from "./shared.ts";
 
-/** What a cycle decides by. */
+/** The inputs of a cycle's decisions. */
 export interface CycleFacts {
   readonly s: AllocatorState;
   readonly now: Millis;
   readonly demands: Demands;
   readonly meta: MetaReader;
-  /** Null while no role has a quota. */
+  /** Null if no role has a quota. */
   readonly room: QuotaRoom | null;
 }
 
@@ -31,7 +31,7 @@ export function obstaclesTo(facts: CycleFacts, agentId: AgentId, number: ClientN
   const framework = frameworkOf(s, frameworkId);
   const refusals: Refusal[] = [...accessRefusals(framework, agent, demands.regionOf(agentId))];
   const isFull = agent.free.length === 0;
-  // Of an agent that is full: what would count if it were empty.
+  // For a fully allocated agent, report the obstacles that would apply if it were idle.
   const free = isFull ? agent.total : agent.free;
   const minimum = demands.minimumOf(number);
 
@@ -74,7 +74,7 @@ function* accessRefusals(
   }
 }
 
-/** Those that keep an offer below every least amount that it would reach without them. */
+/** Returns the quota bounds that keep the offer below the minimums that it would otherwise meet. */
 function decisive(
   bounds: readonly QuotaBound[],
   possible: Resources,
@@ -86,14 +86,14 @@ function decisive(
   return names.size === 0 ? bounds : bounds.filter(({ name }) => names.has(name));
 }
 
-/** What would be allowed of what is possible without these bounds. */
+/** Returns the resources that would be allowed without these bounds. */
 function unbound(bounds: readonly QuotaBound[], possible: Resources, allowed: Resources): Resources {
   const names = new Set(bounds.map(({ name }) => name));
   const isUnbound = ({ name, value }: Resource) => value.kind !== "scalar" || names.has(name);
   return sum([possible.filter(isUnbound), allowed.filter((each) => !isUnbound(each))]);
 }
 
-/** Of the filters that cover the offer the one that ends last. */
+/** Returns the covering filter that expires last. */
 function longest(filters: readonly Filter[], offer: Resources, now: Millis): Filter | null {
   const covering = filters.filter(({ until, resources }) => until > now && contains(resources, offer));
   return covering.reduce<Filter | null>(

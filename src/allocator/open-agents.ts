@@ -1,4 +1,4 @@
-// Which agents a cycle has to look at, found with a few comparisons each.
+// Selects the candidate agents of an allocation cycle, with a few comparisons per agent.
 import { type AgentId, compareText, type Millis } from "../kernel/ids.ts";
 import { contenderCount } from "./blocking.ts";
 import type { ClosedReason, CycleWatcher } from "./cycle-watcher.ts";
@@ -12,17 +12,17 @@ import type { Minimum } from "./requirements.ts";
 export interface OpenAgent {
   readonly agentId: AgentId;
   readonly agent: AgentEntry;
-  /** `numberAtEnd` of its id. */
+  /** The `numericSuffix` of the agent id. */
   readonly idNumber: number;
 }
 
-/** With more of the agents than one in this many, going through all costs less than looking up those. */
+/** If at least one agent in this many has free resources, a full scan is cheaper than a lookup per agent. */
 const SCAN_SHARE = 4;
 
 /**
- * Agents with enough free for somebody, that somebody competes for and does not filter: in the order of their ids,
- * beginning after the one last given to anybody.
- * @param options with the minimum that is in force
+ * Returns the agents whose free resources at least one contender neither excludes nor filters. They are in id order,
+ * starting after the last allocated agent.
+ * @param options must include the effective minimum
  */
 export function openAgents(
   s: AllocatorState,
@@ -47,12 +47,12 @@ export function openAgents(
   return inTurn(open, s.lastGiven);
 }
 
-/** Whether so many agents have something free that all may as well be gone through. */
+/** Whether so many agents have free resources that a full scan is cheaper than lookups. */
 export function isScanCheaper(s: AllocatorState): boolean {
   return s.withFree.size * SCAN_SHARE >= s.agents.size;
 }
 
-/** Says why an agent is offered to nobody in a cycle; null if it may be to somebody. */
+/** Returns why a cycle skips the agent, or null if the agent is a candidate. */
 export type Gate = (agentId: AgentId, agent: AgentEntry) => ClosedKind | null;
 
 export function gate(s: AllocatorState, now: Millis, demands: Demands, options: AllocateOptions): Gate {
@@ -66,7 +66,7 @@ export function gate(s: AllocatorState, now: Millis, demands: Demands, options: 
 
 type ClosedKind = Exclude<ClosedReason["kind"], "cycle-full" | "below-minimum">;
 
-/** A minimum that nobody's wishes come under is a reason of its own. */
+/** Refines "all-excluded" to "below-minimum" if the free resources meet no contender's minimum. */
 function closedReason(
   s: AllocatorState,
   agent: AgentEntry,
@@ -98,7 +98,7 @@ function closedKind(
   return isRefused ? "all-refused" : null;
 }
 
-/** By a filter or by what they ask for; who refuses it in both ways counts once. */
+/** Whether every contender filters or excludes the agent. A client that does both counts once. */
 function isRefusedByAll(
   agentId: AgentId,
   agent: AgentEntry,
@@ -122,7 +122,7 @@ function inTurn(open: OpenAgent[], lastGiven: AgentId | null): readonly OpenAgen
 
 type Numbered = Pick<OpenAgent, "agentId" | "idNumber">;
 
-/** The order of compareIds. */
+/** The same order as `compareIds`. */
 function compareAgents(a: Numbered, b: Numbered): number {
   return a.idNumber - b.idNumber || compareText(a.agentId, b.agentId);
 }

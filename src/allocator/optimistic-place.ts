@@ -1,33 +1,33 @@
-// Where a cycle that is cut into slices is with its optimistic offers (optimistic.ts), for the next slice to go on there.
+// The cursor that lets a sliced cycle resume its optimistic offers in the next slice.
 import { type AgentId, compareText, type FrameworkId, type Millis, type RoleName } from "../kernel/ids.ts";
 import { placeAfter } from "./agent-ring.ts";
 import type { Allocation, ClientNumber } from "./model.ts";
 import { compareIds } from "./order.ts";
 
-/** Where a cycle that is cut into slices is with its optimistic offers. A slice changes a copy. */
+/** The progress of a cycle's optimistic offers. Each slice modifies a copy. */
 export interface OptimisticPlace {
-  /** Who had not waited for long enough when they began is not asked in this cycle. */
+  /** When the cycle started making optimistic offers. Clients that had not waited long enough by then are skipped. */
   readonly began: Millis;
-  /** The most that each who has waited gets, and the most that there may be by both rules. */
+  /** The offer limit per waiting client. `offersMax` is the limit for both stages together. */
   readonly each: number;
   readonly offersMax: number;
   stage: "waiting" | "stale";
   made: number;
-  /** Of those who have waited the one that was asked last, and how many offers it may be made still. */
+  /** The waiting client that was considered last, and how many more offers it can get. */
   client: (Waiting & { left: number }) | null;
-  /** The agent that was asked about last; null when the next is the first. */
+  /** The agent that was considered last; null to start at the first agent. */
   agentId: AgentId | null;
-  /** What was offered in turn: who had that is no longer first. */
+  /** The offers made in the "stale" stage. Later slices charge them again to restore the sort order. */
   inTurn: readonly Allocation[];
 }
 
-/** What a slice has made, and where the next goes on; null when all is done. */
+/** A slice's allocations, and the cursor for the next slice (null when the cycle is complete). */
 export interface Shown {
   readonly made: readonly Allocation[];
   readonly next: OptimisticPlace | null;
 }
 
-/** A client that waits, and since when. */
+/** A client that is waiting for an offer. */
 export interface Waiting {
   readonly number: ClientNumber;
   readonly frameworkId: FrameworkId;
@@ -35,7 +35,7 @@ export interface Waiting {
   readonly since: Millis;
 }
 
-/** The longest waiting first. */
+/** Sorts the longest-waiting client first. */
 export function byPatience(a: Waiting, b: Waiting): number {
   return a.since - b.since || compareIds(a.frameworkId, b.frameworkId) || compareText(a.role, b.role);
 }
@@ -44,7 +44,7 @@ export function copyOf(place: OptimisticPlace): OptimisticPlace {
   return { ...place, client: place.client === null ? null : { ...place.client } };
 }
 
-/** Place of the first that comes after the one named, which need not be among them. */
+/** Returns the index of the first id after `last`, without wrapping around. `last` need not be in the list. */
 export function firstAfter(ordered: readonly AgentId[], last: AgentId | null): number {
   if (last === null) return 0;
   const place = placeAfter(ordered, last);

@@ -1,12 +1,12 @@
-// Optimistic offers: after a cycle has given away what is free, clients are shown what others merely hold. The first
-// ACCEPT in the log wins, so such an offer takes nothing from anybody: it counts in no share, and an agent's free
-// resources are what they were. Off unless the operator sets after how long.
+// Optimistic offers: after a cycle has allocated the free resources, it also offers resources that are held in other
+// frameworks' offers. The first ACCEPT in the log wins. An optimistic offer counts toward no share and does not change
+// the agent's free resources. The feature is off unless the operator sets a delay T.
 //
-// Two rules, both with the operator's time T:
-// - Who has had no offer for T is shown all that is unused, whoever holds it and since when. So nobody starves.
-// - An offer that was not answered for T no longer keeps its resources from one other client in each cycle, the one whose
-//   turn it is.
-// Nobody is shown what the same framework has an offer of.
+// There are two rules:
+// - A client that has had no offer for T is offered all unused resources, so no client starves.
+// - An offer that is unanswered for T is stale. Each cycle offers its resources to one more client, in sort order.
+//
+// A framework is never offered resources for which it already has an offer.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { OPTIMISTIC_ASK_WORK, OPTIMISTIC_OFFERS_MAX } from "./limits.ts";
@@ -28,40 +28,40 @@ import { add, contains, NO_RESOURCES, type Resources, without } from "./resource
 import { exclusiveOf } from "./shared.ts";
 import type { Work } from "./work.ts";
 
-/** What a cycle works with when it makes optimistic offers. */
+/** The settings and callbacks that the cycle provides for optimistic offers. */
 export interface OptimisticTerms {
-  /** T. Milliseconds. */
+  /** The delay T, in milliseconds. */
   readonly afterMs: number;
   readonly offersMax: number;
-  /** Null for an agent of which somebody may want what is free; otherwise why nobody is offered that. */
+  /** Returns why the cycle skips an agent's free resources, or null if the agent is a candidate. */
   readonly closedKindOf: Gate;
-  /** What of the resources, seen by the client, it is to be offered; null for nothing. */
+  /** Returns the part of `view` to offer to the client, or null. */
   readonly offerFor: (
     agentId: AgentId,
     agent: AgentEntry,
     view: Resources,
     client: RankedClient,
   ) => Resources | null;
-  /** The first client in turn, charged for it. */
+  /** Allocates to the first eligible client in sort order and charges it. */
   readonly giveToFirst: (pass: Pass) => Grant | null;
   readonly note: (agentId: AgentId, agent: AgentEntry, client: RankedClient, resources: Resources) => void;
   readonly work: Work;
-  /** How much may be done before it is gone on with in another slice. */
+  /** The work budget of this slice. */
   readonly workMax: number;
-  /** Whether something counts as excluded because evaluating it would have been too much work for now. */
+  /** Whether constraint evaluation ran out of budget, so that unevaluated agents count as excluded. */
   readonly isBehind: () => boolean;
 }
 
-/** An agent of which something unused is held. */
+/** An agent with resources that are offered but not used. */
 interface Contested {
   readonly agent: AgentEntry;
-  /** Held by nobody, after the cycle. */
+  /** The resources that are still unallocated after the cycle. */
   rest: Resources;
-  /** Offers that keep others from their resources. */
+  /** The regular offers, which hold their resources exclusively. */
   readonly held: Held[];
-  /** What frameworks have optimistic offers of. */
+  /** The resources in optimistic offers, by framework. */
   readonly shown: Map<FrameworkId, Resources>;
-  /** All that is unused, once it is known. */
+  /** `rest` plus all held resources, computed lazily. */
   unused: Resources | null;
 }
 
@@ -74,10 +74,10 @@ interface Held {
 export class OptimisticOffers {
   readonly #s: AllocatorState;
   readonly #now: Millis;
-  /** When the optimistic offers of the cycle were begun. */
+  /** When this cycle started making optimistic offers. */
   #began: Millis;
   readonly #contested: Map<AgentId, Contested> = new Map();
-  /** Clients with an offer, optimistic or not. */
+  /** The clients that have a regular or optimistic offer. */
   readonly #offered: Set<ClientNumber> = new Set();
   readonly #outstanding: readonly OutstandingOffer[];
 
@@ -89,20 +89,20 @@ export class OptimisticOffers {
     for (const offer of this.#outstanding) this.#take(offer);
   }
 
-  /** What counts against quotas beside what is allocated. */
+  /** The outstanding optimistic offers, which count against quota although they are not allocated. */
   *optimistic(): Generator<OutstandingOffer> {
     for (const offer of this.#outstanding) if (offer.optimistic === true) yield offer;
   }
 
-  /** What the framework need not be offered of the agent, because it is shown it already. */
+  /** Returns the agent's resources for which the framework already has an optimistic offer. */
   shownTo(frameworkId: FrameworkId, agentId: AgentId): Resources {
     return this.#contested.get(agentId)?.shown.get(frameworkId) ?? NO_RESOURCES;
   }
 
   /**
-   * To be asked when the cycle is done, and in each slice from then on until all is shown.
-   * @param given in this slice
-   * @param from where the slice before ended; null in the first
+   * Makes optimistic offers. Call it after the regular allocations, and again in each slice until `next` is null.
+   * @param allocations the regular allocations of this slice
+   * @param from where the previous slice stopped; null in the first slice
    */
   offers(
     terms: OptimisticTerms,
@@ -119,7 +119,8 @@ export class OptimisticOffers {
     const place = from === null ? this.#beginning(terms, clients) : copyOf(from);
     this.#began = place.began;
     const made: Allocation[] = [];
-    // To begin a slice costs about as much as to ask one client about each agent.
+    // Setting up a slice costs about as much as checking one client against every agent, so allow at least that much
+    // work.
     const most = Math.max(terms.workMax, agentIds.length * OPTIMISTIC_ASK_WORK);
     const bounded = { ...terms, workMax: terms.work.done + most };
     const isDone =
@@ -144,7 +145,7 @@ export class OptimisticOffers {
     };
   }
 
-  /** Agents of which something is held and not used, or free and not refused by all. */
+  /** Returns the agents that have outstanding offers, or free resources that some client would accept. */
   #unusedAgents({ closedKindOf }: OptimisticTerms): readonly AgentId[] {
     const held = [...this.#contested].filter(([agentId, { agent }]) => {
       const kind = closedKindOf(agentId, agent);
@@ -157,8 +158,8 @@ export class OptimisticOffers {
   }
 
   /**
-   * The longest waiting first: so many a cycle at least as there may be offers, the others in the next.
-   * @returns false if the slice ends before all are asked
+   * Serves the longest-waiting clients first, up to the offer limit. The remaining clients wait for the next cycle.
+   * @returns false if the slice ends before all clients were considered
    */
   #offerToWaiting(
     terms: OptimisticTerms,
@@ -183,7 +184,9 @@ export class OptimisticOffers {
     return true;
   }
 
-  /** Those not yet asked in this cycle; first the one with which the slice before ended. */
+  /**
+   * Returns the waiting clients that this cycle has not served, starting with the one at which the last slice stopped.
+   */
   #waitingFrom(
     { afterMs }: OptimisticTerms,
     clients: readonly RankedClient[],
@@ -223,7 +226,7 @@ export class OptimisticOffers {
     return true;
   }
 
-  /** @returns false if the slice ends before all agents have had their turn */
+  /** @returns false if the slice ends before all agents were visited */
   #offerAllStale(
     terms: OptimisticTerms,
     agentIds: readonly AgentId[],
@@ -270,7 +273,9 @@ export class OptimisticOffers {
     return view.length === 0 ? null : terms.offerFor(agentId, contested.agent, view, client);
   }
 
-  /** Whether one of its filters covers whatever it could see: found without working that out. */
+  /**
+   * Fast path: whether one of the client's filters covers all unused resources, so that no view needs to be computed.
+   */
   #refusesAll(contested: Contested, { number }: RankedClient): boolean {
     const filters = contested.agent.filters.get(number);
     if (filters === undefined) return false;
@@ -280,7 +285,10 @@ export class OptimisticOffers {
     return filters.some(({ until, resources }) => until > this.#now && contains(resources, unused));
   }
 
-  /** What of the agent is unused, as far as the client may see it; nothing if others hold none of that. */
+  /**
+   * Returns the unused resources that can be offered to the client. Unless the client is waiting, the result is empty
+   * if stale offers add nothing new.
+   */
   #view(
     { rest, held, shown }: Contested,
     client: RankedClient,
@@ -350,7 +358,7 @@ export class OptimisticOffers {
   }
 }
 
-/** Moves who was made that offer in a slice before to where it was then. */
+/** Charges an offer from an earlier slice again, to restore the client's position in the sort order. */
 function chargeAgain({ giveToFirst }: OptimisticTerms, { frameworkId, role, resources }: Allocation): void {
   giveToFirst({
     enters: (path) => path.endsWith("/.") || isWithin(role, asId<RoleName>(path)),
@@ -358,7 +366,7 @@ function chargeAgain({ giveToFirst }: OptimisticTerms, { frameworkId, role, reso
   });
 }
 
-/** All live clients. */
+/** Returns all live clients in the groups. */
 export function clientsIn(groups: readonly RankedGroup[]): readonly RankedClient[] {
   return groups.flatMap((group) => [...group.clients, ...clientsIn(group.groups)]);
 }

@@ -1,10 +1,9 @@
-// The order of ids wherever the allocator needs one: by the number at the end, then by text, so that S2 comes before
-// S10. A function of the ids alone.
+// The allocator's id order: by numeric suffix, then by text, so that S2 sorts before S10.
 import { compareText } from "../kernel/ids.ts";
 
 const DIGITS_MAX = 15;
 
-/** The number that the text ends with, of at most 15 digits; -1 if it ends with none. */
+/** Returns the number formed by the trailing digits (at most 15), or -1 if there are none. */
 export function numberAtEnd(text: string): number {
   let value = 0;
   let scale = 1;

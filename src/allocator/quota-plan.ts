@@ -1,8 +1,8 @@
-// Quotas as they would be after a change: whether they fit into one another, how much they guarantee, and how much of
-// what is free the guarantees still need. `setQuota` carries the change out; nothing is changed here.
+// Previews a quota update without applying it: validates the hierarchy, sums the guarantees and computes the headroom
+// shortfall. `setQuota` applies the update.
 //
-// A role stands below the nearest role above it that has a quota. What a role needs of a name is its own guarantee or
-// what those below it need together, whichever is more.
+// Here a role's parent is its nearest ancestor with a quota. For each resource, a role needs the larger of its own
+// guarantee and the sum of its children's needs.
 import { compareText, type RoleName } from "../kernel/ids.ts";
 import type { Amounts } from "./amounts.ts";
 import { countsAgainstQuota, factsOf } from "./meta.ts";
@@ -11,13 +11,13 @@ import { consumedOf } from "./quota.ts";
 import { formatMillis } from "./resource-text.ts";
 import { parentOf } from "./role-tree.ts";
 
-/** Null takes a role's quota away. */
+/** Null removes a role's quota. */
 export type QuotaChanges = ReadonlyMap<RoleName, Quota | null>;
 
 export class QuotaPlan {
   readonly #s: AllocatorState;
   readonly #quotas: Map<RoleName, Quota>;
-  /** The roles next below, of null those at the top. */
+  /** The children of each role. The key null holds the top-level roles. */
   readonly #below: Map<RoleName | null, RoleName[]> = new Map();
 
   constructor(s: AllocatorState, changes: QuotaChanges) {
@@ -42,7 +42,7 @@ export class QuotaPlan {
     return this.#quotas.get(role) ?? null;
   }
 
-  /** What a role allows itself or guarantees that those above it do not; null if all fit. */
+  /** Returns an error message if a role's limits or guarantees conflict with an ancestor's, otherwise null. */
   problem(): string | null {
     for (const [role, { limits, guarantees }] of this.#quotas) {
       for (const [name, millis] of sorted(limits)) {
@@ -53,7 +53,7 @@ export class QuotaPlan {
       for (const [name, millis] of sorted(below)) {
         const guarantee = guarantees.get(name);
         const limit = limits.get(name);
-        const needed = `The roles below '${role}' are guaranteed ${name}:${formatMillis(millis)} together`;
+        const needed = `The child roles of '${role}' are guaranteed ${name}:${formatMillis(millis)} in total`;
         if (guarantee !== undefined && millis > guarantee) {
           return `${needed}, more than its own guarantee of ${name}:${formatMillis(guarantee)}`;
         }
@@ -65,14 +65,14 @@ export class QuotaPlan {
     return null;
   }
 
-  /** What all roles are guaranteed together. */
+  /** Returns the total guarantees of all roles. */
   guaranteed(): Amounts {
     return this.#needBelow(null);
   }
 
   /**
-   * What is missing of what is free for the guarantees to be met, were nothing more offered: thousandths by name.
-   * @param consumed by role, where it is not what the allocator counts
+   * Returns how far the free resources fall short of the unsatisfied guarantees, in thousandths by name.
+   * @param consumed returns a role's consumed quota, which may differ from the allocator's count
    */
   shortfall(consumed: (role: RoleName) => Amounts): Amounts {
     const shortfall = this.#needBelow(null, consumed);
@@ -87,7 +87,7 @@ export class QuotaPlan {
     return shortfall;
   }
 
-  /** What the allocator counts against the role's quota, offers among it: thousandths by name, for the caller to change. */
+  /** Returns the role's consumed quota, including offers, in thousandths by name. The result is a copy. */
   consumed(role: RoleName): Amounts {
     const entry = this.#s.roles.get(role);
     return entry === undefined ? new Map() : consumedOf(entry);
@@ -109,7 +109,7 @@ export class QuotaPlan {
     return null;
   }
 
-  /** @param consumed is taken off; if left out nothing is */
+  /** @param consumed if given, each role's consumed quota is subtracted from its guarantee */
   #needBelow(role: RoleName | null, consumed?: (role: RoleName) => Amounts): Amounts {
     const needs: Amounts = new Map();
     for (const child of this.#below.get(role) ?? []) {

@@ -1,8 +1,9 @@
-// How much each role may still be given in one cycle under the quotas: never more than the limits of the role and those
-// above it leave, and beyond its own guarantee only what is not held back for the guarantees of others.
+// Enforces quota within one allocation cycle. A role never exceeds its own or an ancestor's limit, and beyond its
+// guarantee it only gets resources that are not needed as headroom for other roles' guarantees.
 //
-// For each name of a scalar: a role lacks what its guarantee exceeds what it consumes; the tree of roles together needs
-// the larger of a role's own lack and its children's needs, summed over the top. What is free beyond all needs is surplus.
+// For each scalar resource, a role's unsatisfied guarantee is its guarantee minus its consumed quota. A subtree needs
+// the larger of that and the sum of its children's needs. The required headroom is the sum over the top-level roles,
+// and free resources beyond it are surplus.
 import { asId, type RoleName } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Amounts } from "./amounts.ts";
@@ -14,9 +15,9 @@ import { NO_RESOURCES, type Resource, type Resources } from "./resources.ts";
 import { parentOf, topRoles, withAncestors } from "./role-tree.ts";
 import { isHeldWithin } from "./shared.ts";
 
-/** Why a role may have no more of a name: thousandths. */
+/** Why a role cannot get more of a resource. Quantities are in thousandths. */
 export type QuotaBound =
-  /** The role, which is that of the client or above it, has what its limit allows, or too much for what is given whole. */
+  /** The client's role or an ancestor has reached its limit, or an indivisible resource would exceed it. */
   | {
       readonly kind: "limit";
       readonly role: RoleName;
@@ -24,7 +25,7 @@ export type QuotaBound =
       readonly limit: number;
       readonly consumed: number;
     }
-  /** Of what is free so much is held back for other roles, which lack some of what they are guaranteed. */
+  /** `needed` of the `free` quantity is held back as headroom for other roles' unsatisfied guarantees. */
   | {
       readonly kind: "headroom";
       readonly name: string;
@@ -39,7 +40,7 @@ export interface Wanting {
   readonly consumed: number;
 }
 
-/** Ends the path of a group that is the frameworks of a role that has others below it. */
+/** The path suffix of the virtual leaf that holds a parent role's own frameworks. */
 const OWN_FRAMEWORKS = "/.";
 
 interface Node {
@@ -48,32 +49,32 @@ interface Node {
   readonly consumed: Amounts;
   readonly above: Node | null;
   readonly children: Node[];
-  /** By name: what the role and those below it still need. Zeros are left out. */
+  /** The subtree's unsatisfied guarantees by resource name. Zeros are omitted. */
   readonly needs: Amounts;
-  /** The sums of the needs of the children. */
+  /** The sum of the children's needs. */
   readonly childrenNeeds: Amounts;
 }
 
-/** A group of the ranking. */
+/** The quota nodes of a sorter group. */
 interface Group {
-  /** The role's own; null if it has none, or if the group is its own frameworks. */
+  /** The role's own node. Null if it has none or the group is a virtual leaf. */
   readonly whole: Node | null;
-  /** The nearest from the role upwards. */
+  /** The node of the role or of its nearest ancestor that has one. */
   readonly nearest: Node | null;
 }
 
 export class QuotaRoom {
   readonly #s: AllocatorState;
   readonly #meta: MetaReader;
-  /** Roles under a quota, in it or above it; a role that has no node is like the nearest above it that has. */
+  /** The roles that have a quota, and their ancestors. Any other role uses its nearest ancestor's node. */
   readonly #nodes: Map<RoleName, Node> = new Map();
-  /** The nearest node from the role upwards, and the groups by their paths: as far as they were asked for. */
+  /** Lazy caches: the nearest node by role, and the groups by path. */
   readonly #nearest: Map<RoleName, Node | null> = new Map();
   readonly #groups: Map<string, Group> = new Map();
   readonly #tops: Node[] = [];
-  /** What is free and unreserved on the agents that may be offered: thousandths by name. */
+  /** The available headroom: free unreserved resources on active agents, in thousandths by name. */
   readonly #free: Amounts = new Map();
-  /** The needs of all roles together. */
+  /** The required headroom. */
   readonly #needs: Amounts = new Map();
 
   constructor(s: AllocatorState, meta: MetaReader) {
@@ -85,14 +86,14 @@ export class QuotaRoom {
     for (const [name, millis] of s.offerableSums) if (this.#needs.has(name)) this.#free.set(name, millis);
   }
 
-  /** Whether any role lacks some of what it is guaranteed. */
+  /** Whether any role has an unsatisfied guarantee. */
   get hasWanting(): boolean {
     return this.#needs.size > 0;
   }
 
   /**
-   * Whether some role within the group may be given something for a guarantee: its own, or one of a role above.
-   * @param path a role, or `role/.` for its own frameworks alone
+   * Whether a role in the group can be allocated resources toward its own or an ancestor's guarantee.
+   * @param path a role, or `role/.` for only its own frameworks
    */
   hasWantingWithin(path: string): boolean {
     const { whole, nearest } = this.#groupOf(path);
@@ -104,9 +105,9 @@ export class QuotaRoom {
   }
 
   /**
-   * What of the resources may be given to the role: all but the unreserved scalars that exceed its room, and what is
-   * reserved to a role above it and exceeds its limit.
-   * @param agent whose they are
+   * Shrinks the resources to the role's quota: caps unreserved scalars, and drops an ancestor's reservations if they
+   * would exceed a limit.
+   * @param agent the agent that has the resources
    */
   within(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
     const node = this.#nodeOf(role);
@@ -115,8 +116,8 @@ export class QuotaRoom {
   }
 
   /**
-   * What of the resources is given to the role for its guarantee: of the names that are guaranteed no more than it lacks.
-   * Nothing if it lacks none of what is there.
+   * Returns the resources to allocate toward the role's guarantee, with guaranteed resources capped at the unsatisfied
+   * quantity. Empty if none of the resources would count toward an unsatisfied guarantee.
    */
   guaranteed(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
     const node = this.#nodeOf(role);
@@ -125,7 +126,7 @@ export class QuotaRoom {
     return this.#chopped(role, resources, agent, (name) => this.#guaranteedRoom(node, name));
   }
 
-  /** What keeps scalars among the resources, or some of them, from the role. */
+  /** Returns the limits and headroom that withhold some or all of these scalars from the role. */
   bounds(role: RoleName, resources: Resources, agent: AgentEntry): readonly QuotaBound[] {
     const bounds: QuotaBound[] = [];
     const node = this.#nodeOf(role);
@@ -146,7 +147,7 @@ export class QuotaRoom {
     return bounds;
   }
 
-  /** Roles whose guarantees are no guarantee of this one. */
+  /** Returns the roles with an unsatisfied guarantee, other than this role and its ancestors. */
   #othersWanting(role: RoleName, name: string): readonly Wanting[] {
     const wanting: Wanting[] = [];
     for (const node of this.#nodes.values()) {
@@ -157,7 +158,10 @@ export class QuotaRoom {
     return wanting;
   }
 
-  /** Notes that the role has been given them. @param agent whose they are, as it was before the cycle */
+  /**
+   * Charges an allocation to the role.
+   * @param agent the agent that has the resources, as it was before the cycle
+   */
   give(role: RoleName, resources: Resources, agent: AgentEntry): void {
     for (const resource of resources) this.#count(role, resource, agent, 1);
   }
@@ -172,18 +176,18 @@ export class QuotaRoom {
     for (const each of this.#chargedWith(role, resource, agent)) this.#consume(each, name, millis);
   }
 
-  /** The roles, from this one to the top, in which the resource does not count before the role has it. */
+  /** Yields the role and those ancestors that are not already charged for the resource. */
   *#chargedWith(role: RoleName, resource: Resource, agent: AgentEntry): Generator<RoleName> {
     const { reservedTo, shared } = this.#meta.factsOf(resource.meta);
     for (const each of withAncestors(role)) {
-      // A reservation counts for its role and those above it before anybody has it, and what is shared counts once.
+      // A reservation is charged to its role and ancestors even while unallocated. A shared resource is charged once.
       if (reservedTo !== null && isWithin(reservedTo, each)) return;
       if (shared && isHeldWithin(this.#s, agent, resource, each)) return;
       yield each;
     }
   }
 
-  /** Whether what is reserved to a role above fits into the limits of those between; it is given whole or not at all. */
+  /** Whether an ancestor's reservation fits the limits of the roles in between. A reservation is never split. */
   #fits(role: RoleName, resource: Resource, agent: AgentEntry): boolean {
     return this.#limitsExceeded(role, resource, agent).next().done === true;
   }
@@ -201,7 +205,7 @@ export class QuotaRoom {
     }
   }
 
-  /** Of several of one name each takes from what those before it have left. */
+  /** Caps each resource at the role's allowance. Resources with the same name draw on one allowance, in order. */
   #chopped(
     role: RoleName,
     resources: Resources,
@@ -271,7 +275,7 @@ export class QuotaRoom {
     }
   }
 
-  /** @param concerned the roles that have a quota or stand above one that has */
+  /** @param relevant the roles that have a quota, and their ancestors */
   #add(s: AllocatorState, role: RoleName, above: Node | null, concerned: ReadonlySet<RoleName>): void {
     if (!concerned.has(role)) return;
     const entry = roleOf(s, role);
@@ -333,12 +337,12 @@ function childrenNeed({ childrenNeeds }: Node, name: string): number {
   return childrenNeeds.get(name) ?? 0;
 }
 
-/** What the role itself lacks beyond the needs of those below it. */
+/** Returns the role's unsatisfied guarantee beyond the needs of its children. */
 function ownNeed(node: Node, name: string): number {
   return Math.max(0, ownLack(node, name) - childrenNeed(node, name));
 }
 
-/** How much can be given to the role until the needs of all no longer fall by it. */
+/** Returns how much can be allocated to the role while still reducing the required headroom. */
 function lackOf(node: Node | null, name: string): number {
   let lack = 0;
   for (let each = node; each !== null; each = each.above) lack += ownNeed(each, name);
@@ -361,7 +365,7 @@ function limitRoom(node: Node | null, name: string): number {
   return room;
 }
 
-/** Those that would be exceeded with so much more. */
+/** Returns the limits that another `millis` would exceed. */
 function limitsExceeded(node: Node | null, name: string, millis: number): readonly QuotaBound[] {
   const exceeded: QuotaBound[] = [];
   for (let each = node; each !== null; each = each.above) {

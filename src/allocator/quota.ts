@@ -1,6 +1,6 @@
-// Quotas: what a role is guaranteed and what it is limited to, for it and all roles below it together. What counts is
-// what its frameworks hold or are offered, and all that is reserved for it, held or not; nothing revocable. A quota of
-// a role below another is Tepui's own: Mesos refuses it, so no client can be surprised by it.
+// Quota guarantees and limits, which apply to a role's whole subtree. Consumed quota is the offered and used resources
+// plus all reservations, excluding revocable resources. Quota on nested roles is a Tepui extension; Mesos rejects it,
+// so existing clients are unaffected.
 import { assert } from "../kernel/assert.ts";
 import type { RoleName } from "../kernel/ids.ts";
 import type { Amounts } from "./amounts.ts";
@@ -11,12 +11,12 @@ import { refreshOfferable } from "./offerable-sums.ts";
 import type { Resources } from "./resources.ts";
 import { ensureRole, forgetRoleIfUnused, withAncestors } from "./role-tree.ts";
 
-/** @param quota null takes it away. Thousandths by name, each guarantee within its limit */
+/** @param quota in thousandths by name, with each guarantee within its limit; null removes the quota */
 export function setQuota(s: AllocatorState, role: RoleName, quota: Quota | null): void {
   for (const amounts of quota === null ? [] : [quota.guarantees, quota.limits]) {
     for (const millis of amounts.values()) {
       const isRight = Number.isSafeInteger(millis) && millis >= 0 && millis <= SCALAR_MILLIS_MAX;
-      assert(isRight, "an amount of a quota is out of bounds", { role, millis });
+      assert(isRight, "quota quantity is out of range", { role, millis });
     }
   }
   ensureRole(s, role).quota = quota;
@@ -27,7 +27,7 @@ export function setQuota(s: AllocatorState, role: RoleName, quota: Quota | null)
   forgetRoleIfUnused(s, role);
 }
 
-/** What counts against the role's quota: thousandths by name. */
+/** Returns the role's consumed quota, in thousandths by name. */
 export function consumedOf(entry: RoleEntry): Amounts {
   const consumed: Amounts = new Map(entry.allocated);
   for (const [name, millis] of entry.reservedFree) consumed.set(name, (consumed.get(name) ?? 0) + millis);
@@ -42,18 +42,18 @@ export function consumedOf(entry: RoleEntry): Amounts {
 export interface Charge {
   readonly role: RoleName;
   readonly name: string;
-  /** Thousandths. */
+  /** In thousandths. */
   readonly millis: number;
 }
 
-/** What the resources, held in a role, add to what counts against the quota of each role from it to the top. */
+/** Yields the quota that allocating the resources to `role` consumes in that role and each ancestor. */
 export function* chargesOf(role: RoleName, resources: Resources): Generator<Charge> {
   for (const { name, meta, value } of resources) {
     if (value.kind !== "scalar") continue;
     const { reservedTo, revocable } = factsOf(meta);
     if (revocable) continue;
     for (const each of withAncestors(role)) {
-      // A reservation counts for its role and those above it whether anybody holds it or not.
+      // A reservation is already charged to its role and ancestors, whether or not it is allocated.
       if (reservedTo !== null && isWithin(reservedTo, each)) break;
       yield { role: each, name, millis: value.millis };
     }

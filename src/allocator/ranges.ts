@@ -1,8 +1,7 @@
-// Arithmetic on ranges of whole numbers (ports and the like). Lists are sorted, disjoint and not adjacent, so that one
-// set of numbers has one form.
+// Arithmetic on integer ranges, such as ports. Lists are canonical: sorted, disjoint and not adjacent.
 import { assert } from "../kernel/assert.ts";
 
-/** Both ends included, as Mesos writes ranges. */
+/** Both ends are inclusive, as in Mesos. */
 export interface Range {
   readonly begin: number;
   readonly end: number;
@@ -10,7 +9,7 @@ export interface Range {
 
 export type Ranges = readonly Range[];
 
-/** The canonical form of ranges in any order, overlapping or not. Each must have `begin <= end`. */
+/** Sorts and merges ranges into canonical form. Each range must have `begin <= end`. */
 export function mergeRanges(ranges: Ranges): Ranges {
   const sorted = [...ranges].sort((a, b) => a.begin - b.begin);
   const merged: Range[] = [];

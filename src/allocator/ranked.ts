@@ -1,5 +1,5 @@
-// The lists of a ranking, worked out from the state: made, or brought up to date where they were made before. The sums and
-// turns of each role and framework are compared with what they were, which costs much less than sorting all anew.
+// Builds the DRF sorter's tree of roles and frameworks from the state, or updates the previous tree. Comparing each
+// node's allocation and count with its previous values is much cheaper than sorting from scratch.
 import { compareText, type FrameworkId, type RoleName } from "../kernel/ids.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { clientOf, frameworkOf, roleOf } from "./lookups.ts";
@@ -9,9 +9,9 @@ import { topRoles } from "./role-tree.ts";
 import { compareFractions, dominantFraction, type Fraction } from "./shares.ts";
 
 export interface Competitor {
-  /** By position in the ranking's `names`. */
+  /** The allocated quantities, indexed by the ranking's `names`. */
   readonly amounts: number[];
-  /** Thousandths; 1 for frameworks, which have no weight. */
+  /** In thousandths; 1 for frameworks, which have no weight. */
   weight: number;
   share: Fraction;
   given: number;
@@ -20,7 +20,7 @@ export interface Competitor {
 export interface RankedClient extends Competitor {
   readonly number: ClientNumber;
   readonly frameworkId: FrameworkId;
-  /** `numberAtEnd` of the framework's id. */
+  /** The `numericSuffix` of the framework id. */
   readonly idNumber: number;
   readonly role: RoleName;
   readonly gpu: boolean;
@@ -28,26 +28,29 @@ export interface RankedClient extends Competitor {
   readonly takes: Takes;
 }
 
-/** A role with all below it, or the frameworks of a role that has others below it. The least served first, in both lists. */
+/**
+ * A role's subtree, or the virtual leaf that holds a parent role's own frameworks. Both lists are sorted by ascending
+ * share.
+ */
 export interface RankedGroup extends Competitor {
-  /** The role; for the frameworks of one that has others below it, its name and `/.`, as in Mesos. */
+  /** The role name, or `role/.` for a virtual leaf, as in Mesos. */
   readonly path: string;
-  /** Empty in a group of frameworks. */
+  /** Empty in a leaf. */
   groups: RankedGroup[];
-  /** Live ones. Empty in a group of groups. */
+  /** The live clients. Empty in an internal node. */
   clients: RankedClient[];
 }
 
-/** What amounts are counted in: the names of scalars by their place, and how much there is of each. */
+/** The index and cluster total of each scalar resource. */
 interface Scale {
   readonly names: ReadonlyMap<string, number>;
   readonly totals: readonly number[];
 }
 
 export interface RankedTops extends Scale {
-  /** The roles at the top that have live clients in them or below; the least served first. */
+  /** The top-level roles with live clients in their subtree, sorted by ascending share. */
   readonly groups: RankedGroup[];
-  /** What each framework is capable of, in the order of the state's Map. */
+  /** Each framework's capabilities, in the order of the state's Map. */
   readonly capabilities: readonly Capabilities[];
 }
 
@@ -61,13 +64,13 @@ interface Capabilities {
 /** Frameworks have no weight. */
 const NO_WEIGHT = 1;
 
-/** Of one that was not worked out yet. */
+/** A placeholder for a share that has not been computed. */
 const UNKNOWN_SHARE: Fraction = { amount: 0, total: 1, weight: 1 };
 
-/** Ends the path of a group that is the frameworks of a role that has others below it, as in Mesos. */
+/** The path suffix of the virtual leaf that holds a parent role's own frameworks, as in Mesos. */
 const OWN_FRAMEWORKS = "/.";
 
-/** The groups at the top, in order; those of the ranking before are used again where they can be. */
+/** Builds the sorted tree, reusing the nodes of `previous` where possible. */
 export function rankedTops(s: AllocatorState, scale: Scale, before: RankedTops | null): RankedTops {
   const usable = before !== null && isSameScale(scale, before) ? before : null;
   const areSame = usable !== null && haveSameCapabilities(s, usable.capabilities);
@@ -119,7 +122,7 @@ class Ranker {
     this.#totalsAreSame = before !== null && totals.every((total, at) => total === before.totals[at]);
   }
 
-  /** @param before the list that there was of them, in its order */
+  /** @param previous the previous sorted list of these roles */
   groups(roles: Iterable<RoleName>, before: readonly RankedGroup[]): RankedGroup[] {
     const known = byPath(before);
     const found = new Map<string, RankedGroup>();
@@ -145,7 +148,7 @@ class Ranker {
     return group;
   }
 
-  /** The role's own frameworks, as one more beside the roles below it. */
+  /** Adds the virtual leaf for the role's own frameworks next to its child roles. */
   #addOwn(groups: RankedGroup[], role: RoleName, entry: RoleEntry, before: readonly RankedGroup[]): void {
     const path = `${role}${OWN_FRAMEWORKS}`;
     const own = before.find((group) => group.path === path) ?? newGroup(path);
@@ -155,14 +158,14 @@ class Ranker {
     groups.sort(compareGroups);
   }
 
-  /** The role's live clients, in order. */
+  /** Returns the role's live clients, sorted. */
   #clients(entry: RoleEntry, before: RankedClient[]): RankedClient[] {
     const isKept = before.length === entry.own.liveClients && before.every((each) => this.#isKept(each));
     const clients = isKept ? before : this.#newClients(entry);
     return isSorted(clients, compareClients) ? clients : clients.sort(compareClients);
   }
 
-  /** Whether it is live and can take what it could; then it is up to date. */
+  /** Refreshes the node and returns true if the client is still live and has the same capabilities. */
   #isKept(ranked: RankedClient): boolean {
     const client = this.#s.clients.get(ranked.number);
     if (client?.live !== true) return false;
@@ -232,7 +235,7 @@ function byPath(groups: readonly RankedGroup[]): ReadonlyMap<string, RankedGroup
   return known;
 }
 
-/** In the order that there was if that is right still. */
+/** Reuses the previous order if it is still sorted. */
 function inOrder(found: ReadonlyMap<string, RankedGroup>, before: readonly RankedGroup[]): RankedGroup[] {
   const kept = before.filter(({ path }) => found.has(path));
   const groups = kept.length === found.size ? kept : [...found.values()];

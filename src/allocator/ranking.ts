@@ -1,7 +1,6 @@
-// Who is next: the roles by weighted dominant share, level by level down the tree of roles, in each role its frameworks
-// by theirs; all kept in order while a cycle gives things away. The state is only read. A ranking that was made before
-// can be brought up to date instead of a new one being made: little has changed then, and what is in order stays where
-// it is.
+// The hierarchical DRF sorter. It orders roles by weighted dominant share at each level of the role tree, and each
+// role's frameworks by dominant share, and maintains that order while a cycle allocates. It only reads the state. An
+// earlier ranking can be updated in place, which is cheap when little has changed.
 import { compareText } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
 import { type Draws, drawsFor } from "./draws.ts";
@@ -21,35 +20,38 @@ import { SortedList } from "./sorted-list.ts";
 
 export type { RankedClient, RankedGroup } from "./ranked.ts";
 
-/** From this length on a list is kept in blocks while a cycle goes on. */
+/** Lists of at least this length use a SortedList during a cycle. */
 const LONG_LIST_LENGTH = 256;
 
 type TurnsOf<C> = Map<C[], SortedList<C>>;
 
-/** What a client is given. */
+/** Resources allocated to a client. */
 export interface Grant {
   readonly client: RankedClient;
   readonly resources: Resources;
 }
 
-/** Whom to ask in a pass over the ranking, and what each may have. */
+/** One traversal of the sorter: which groups to visit, and which resources each client gets. */
 export interface Pass {
-  /** Whether to look at all into the group of roles or frameworks; `path` as in RankedGroup. */
+  /** Whether to descend into the group. `path` is as in RankedGroup. */
   readonly enters: (path: string) => boolean;
-  /** Null if the client is not to be given anything. */
+  /** Returns null to skip the client. */
   readonly offerFor: (client: RankedClient) => Resources | null;
-  /** What of what is given is not in the sums of the client, or of all in the group, already: what is shared may be. All if left out. */
+  /**
+   * Returns the resources to charge to the client or group, omitting shared resources that it is already charged for.
+   * By default, all resources are charged.
+   */
   readonly counted?: (resources: Resources, who: RankedClient | RankedGroup) => Resources;
 }
 
 export interface Ranking extends RankedTops {
-  /** The order of long lists, which has changed since it was in them. */
+  /** The current order of long lists. The arrays themselves are stale until `flushLongLists` runs. */
   readonly turns: { readonly roles: TurnsOf<RankedGroup>; readonly frameworks: TurnsOf<RankedClient> };
-  /** Null where the order of the lists is that in which they are asked. */
+  /** The random sorters. Null where DRF order applies. */
   readonly draws: { readonly roles: Draws | null; readonly frameworks: Draws | null };
 }
 
-/** @param before of the same state at another time, or null; it must not be used any more */
+/** @param previous an earlier ranking of the same state, or null. It must not be used afterwards. */
 export function rank(
   s: AllocatorState,
   options: AllocateOptions = {},
@@ -66,15 +68,16 @@ export function rank(
   return { ...rankedTops(s, scale, before), turns, draws: drawsFor(options) };
 }
 
-/** Brings the lists into the order that they have by now. */
+/** Writes the current order of the long lists back to their arrays. */
 function settle({ turns }: Ranking): void {
   for (const [list, order] of turns.roles) replaceAll(list, order);
   for (const [list, order] of turns.frameworks) replaceAll(list, order);
 }
 
 /**
- * Gives to the first client that may have something, the least served first at every level, and moves it and the groups
- * that it is in to their new places. @returns null if nobody may
+ * Allocates to the first eligible client, taking the lowest share first at every level, and re-sorts that client and
+ * its ancestors.
+ * @returns null if no client is eligible
  */
 export function giveToFirst(ranking: Ranking, pass: Pass): Grant | null {
   return giveWithin(ranking, ranking.groups, pass);
@@ -119,7 +122,7 @@ function firstDrawn<C extends Competitor, R>(list: C[], take: (each: C) => R | n
   return null;
 }
 
-/** The one of which something is taken comes behind all that now come before it. */
+/** Returns the first non-null result of `take`, and moves that element to its new sorted position. */
 function firstInTurn<C, R>(
   list: C[],
   take: (each: C) => R | null,
@@ -155,7 +158,7 @@ function charge(ranking: Ranking, competitor: Competitor, resources: Resources):
   competitor.share = dominantFraction(competitor.amounts, ranking.totals, competitor.weight);
 }
 
-/** The one at that place has been given more. By a plain loop, for a short list costs less so than by splice. */
+/** Re-sorts the element at `index` after its share grew. A plain loop is faster than splice for short lists. */
 function moveBack<C>(list: C[], at: number, compare: (a: C, b: C) => number): void {
   const moved = list[at];
   if (moved === undefined) return;

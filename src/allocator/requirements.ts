@@ -1,23 +1,26 @@
-// What frameworks may ask for in their roles, and where a cycle learns it.
+// Per-role framework requirements (offer constraints and minimum allocatable resources), and how a cycle obtains them.
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { AgentFacts, RoleConstraints } from "./constraints/model.ts";
 import type { ConstraintCache } from "./constraints/verdicts.ts";
 
-/** One of these sets must be there in full: thousandths by scalar name. An empty list asks for nothing. */
+/**
+ * Alternatives, of which an offer must contain at least one, in thousandths by scalar name. An empty list means no
+ * minimum.
+ */
 export type Minimum = readonly Readonly<Record<string, number>>[];
 
-/** What one framework asks for in one role. Objects stand for versions: a change makes new ones. */
+/** A framework's requirements in one role. Immutable: caches detect changes by object identity. */
 export interface Requirements {
   readonly constraints: RoleConstraints | null;
-  /** Instead of the cycle's own minimum; an empty one asks for nothing. */
+  /** Overrides the cluster-wide minimum. An empty list means no minimum. */
   readonly minimum: Minimum | null;
 }
 
-/** Where a cycle learns what frameworks ask for. */
+/** Provides a cycle with framework requirements and agent properties. */
 export interface RequirementsSource {
-  /** Null if it asks for nothing. */
+  /** Returns null if the framework has no requirements in this role. */
   requirementsOf(frameworkId: FrameworkId, role: RoleName): Requirements | null;
   factsOf(agentId: AgentId): AgentFacts;
-  /** Kept from cycle to cycle by the caller; without it every cycle evaluates all anew. */
+  /** Reused across cycles. Without a cache, every cycle evaluates all constraints again. */
   readonly cache?: ConstraintCache;
 }

@@ -1,5 +1,4 @@
-// From parts as they come from outside to Resources: validated, combined, in canonical form. The only door by which
-// outside data becomes Resources.
+// Validates external resource data and combines it into canonical Resources. All external input must pass through here.
 import { err, ok, type Result } from "../kernel/result.ts";
 import {
   NAME_CHARACTERS_MAX,
@@ -13,10 +12,10 @@ import { mergeRanges, type Range } from "./ranges.ts";
 import { compareKeys, isEmptyValue, type Resource, type Resources, type ResourceValue } from "./resources.ts";
 import { mergeItems } from "./sets.ts";
 
-/** V8 tells texts of the program apart by their addresses, and texts cut out of others letter by letter. */
+/** V8 compares interned string literals by address, but sliced strings character by character. */
 const COMMON_NAMES: readonly string[] = ["cpus", "disk", "gpus", "mem", "ports"];
 
-/** One resource as it came: ranges and items in any order, perhaps repeated; `meta` "" if left out. */
+/** One unvalidated resource. Ranges and items may be unsorted or repeated, and `meta` defaults to "". */
 export interface ResourcePart {
   readonly name: string;
   readonly meta?: string;
@@ -24,8 +23,8 @@ export interface ResourcePart {
 }
 
 /**
- * Parts in any order, combined where name and meta are equal; empty ones are left out. Elements of Resources are parts
- * too, so this is also the safe sum of resources from outside. The error is a sentence for the sender.
+ * Validates the parts, combines those with equal name and metadata, and drops empty ones. A Resource is also a valid
+ * part, so this is the safe way to add untrusted resources. The error message is meant for the client.
  */
 export function makeResources(parts: readonly ResourcePart[]): Result<Resources, string> {
   const gathered = new Map<string, Gathered>();
@@ -44,9 +43,9 @@ export function makeResources(parts: readonly ResourcePart[]): Result<Resources,
   return finish([...gathered.values()]);
 }
 
-/** Thousandths of a number of units as it comes on the wire, rounded to 3 decimals as Mesos does. */
+/** Converts a scalar from the wire to thousandths, rounding to three decimals as Mesos does. */
 export function toMillis(units: number): Result<number, string> {
-  if (!Number.isFinite(units) || units < 0) return err("a scalar must be a finite number, not negative");
+  if (!Number.isFinite(units) || units < 0) return err("a scalar must be a finite, non-negative number");
   const millis = Math.abs(Math.round(units * 1_000));
   return millis > SCALAR_MILLIS_MAX ? err(tooLarge()) : ok(millis);
 }
@@ -54,7 +53,7 @@ export function toMillis(units: number): Result<number, string> {
 interface Gathered {
   readonly name: string;
   readonly meta: string;
-  /** All of one kind. */
+  /** All values have the same kind. */
   readonly values: ResourceValue[];
 }
 
@@ -126,7 +125,7 @@ function problemOfMillis(millis: number): string | null {
 
 function problemOfRanges(ranges: readonly Range[]): string | null {
   for (const { begin, end } of ranges) {
-    if (!Number.isSafeInteger(begin) || !Number.isSafeInteger(end)) return "a range has no whole ends";
+    if (!Number.isSafeInteger(begin) || !Number.isSafeInteger(end)) return "range bounds must be integers";
     if (begin < 0 || end > RANGE_END_MAX)
       return `a range is not within 0 to ${RANGE_END_MAX} (RANGE_END_MAX)`;
     if (begin > end) return `the range ${begin}-${end} ends before it begins`;

@@ -1,6 +1,6 @@
-// Resources as people write them: the agent's `--resources="cpus:2;mem:4096;ports:[31000-32000];zones:{a,b}"` and the
-// same for display. Scalars go from text to thousandths by their digits, never by way of a float. Memory and disk are
-// in megabytes. `name(role):value` is reserved for the role; the JSON form is not read here.
+// Parses and formats the text form of resources, as in `--resources="cpus:2;mem:4096;ports:[31000-32000];zones:{a,b}"`.
+// Scalars are converted to thousandths digit by digit, never through a float. Memory and disk are in megabytes, and
+// `name(role):value` is a static reservation. The JSON form is parsed elsewhere.
 import { err, ok, type Result } from "../kernel/result.ts";
 import { SCALAR_MILLIS_MAX, TEXT_CHARACTERS_MAX } from "./limits.ts";
 import type { Disk, Meta, Reservation } from "./meta.ts";
@@ -9,22 +9,22 @@ import type { Range } from "./ranges.ts";
 import { makeResources, type ResourcePart } from "./resource-parts.ts";
 import type { Resource, Resources, ResourceValue } from "./resources.ts";
 
-/** What is said to be for it is not reserved. */
+/** The role name that means unreserved. */
 const ANY_ROLE = "*";
 
-/** One line, such as `cpus:2; mem:4096; ports:[31000-32000]`; "" for nothing. */
+/** Formats resources on one line, such as `cpus:2; mem:4096; ports:[31000-32000]`. Returns "" if there are none. */
 export function format(resources: Resources): string {
   return resources.map((resource) => formatResource(resource)).join("; ");
 }
 
-/** Thousandths as units with up to 3 decimals: 1500 is `1.5`. */
+/** Formats thousandths with up to three decimals: 1500 becomes `1.5`. */
 export function formatMillis(millis: number): string {
   const whole = Math.floor(millis / 1_000);
   const rest = millis % 1_000;
   return rest === 0 ? `${whole}` : `${whole}.${String(rest).padStart(3, "0").replace(/0+$/, "")}`;
 }
 
-/** The form of the agent's `--resources` flag; `;` at the end and white space around tokens do no harm. */
+/** Parses the agent's `--resources` flag. Ignores a trailing `;` and whitespace around tokens. */
 export function parse(text: string): Result<Resources, string> {
   if (text.length > TEXT_CHARACTERS_MAX)
     return err(`more than ${TEXT_CHARACTERS_MAX} characters of resources (TEXT_CHARACTERS_MAX)`);
@@ -38,7 +38,7 @@ export function parse(text: string): Result<Resources, string> {
   return makeResources(parts);
 }
 
-/** Thousandths of a decimal number without sign or exponent, rounded half up to 3 decimals. */
+/** Parses a decimal without sign or exponent into thousandths, rounding half up. */
 export function parseMillis(text: string): Result<number, string> {
   const digits = /^(\d*)(?:\.(\d*))?$/.exec(text);
   const whole = digits?.[1] ?? "";
@@ -51,8 +51,8 @@ export function parseMillis(text: string): Result<number, string> {
 }
 
 /**
- * As Mesos writes it: `disk(allocated: dev)(reservations: [(DYNAMIC,dev,op,{for: db})])[vol-1:data]:100`; as `format` for no
- * role. Cut short after the resource with which it gets so long.
+ * Formats resources as Mesos does: `disk(allocated: dev)(reservations: [(DYNAMIC,dev,op,{for: db})])[vol-1:data]:100`.
+ * A null role omits the allocation. Truncates after the resource that reaches `charactersMax`.
  */
 export function formatUpTo(charactersMax: number, resources: Resources, role: string | null): string {
   let text = "";

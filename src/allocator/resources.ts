@@ -1,5 +1,5 @@
-// What agents offer and tasks use: scalars in whole thousandths, ranges, sets. Arithmetic is exact and never makes a
-// float; conversion from and to the wire belongs to the api, from text to resource-text.ts.
+// The Resources type and its exact arithmetic: scalars in integer thousandths, ranges and sets. The API layer converts
+// to and from the wire format, and text.ts handles the text form.
 import { assert } from "../kernel/assert.ts";
 import { compareText } from "../kernel/ids.ts";
 import { containsRanges, mergeRanges, type Range, withoutRanges } from "./ranges.ts";
@@ -8,25 +8,25 @@ import { containsItems, mergeItems, withoutItems } from "./sets.ts";
 export type { Range } from "./ranges.ts";
 
 export type ResourceValue =
-  /** Thousandths of the unit: of a CPU, of a megabyte, of a GPU. Whole and not negative. */
+  /** A non-negative integer, in thousandths of a CPU, megabyte or GPU. */
   | { readonly kind: "scalar"; readonly millis: number }
   /** Sorted, disjoint, not adjacent. */
   | { readonly kind: "ranges"; readonly ranges: readonly Range[] }
-  /** Sorted by code units, without repetition. */
+  /** Sorted by code unit, without duplicates. */
   | { readonly kind: "set"; readonly items: readonly string[] };
 
 export interface Resource {
-  /** `cpus`, `mem`, `disk`, `ports`, `gpus`, or a name of the operator's. */
+  /** `cpus`, `mem`, `disk`, `ports`, `gpus`, or a custom name. */
   readonly name: string;
   /**
-   * Everything that keeps two resources of one name apart (reservations, disk, provider, shared, revocable), as
-   * canonical text; "" for the plain, unreserved resource. Resources combine only when name and meta are equal.
+   * The metadata that distinguishes resources with the same name (reservations, disk, provider, shared, revocable), as
+   * canonical JSON. It is "" for a plain unreserved resource. Resources combine only if name and meta are equal.
    */
   readonly meta: string;
   readonly value: ResourceValue;
 }
 
-/** Sorted by name, then meta; one element for each pair; no element is empty. Made only by the functions here. */
+/** Sorted by name, then meta, with one non-empty element per pair. Only this module's functions create values. */
 export type Resources = readonly Resource[];
 
 export const NO_RESOURCES: Resources = Object.freeze([]);
@@ -35,7 +35,9 @@ export function isEmpty(resources: Resources): boolean {
   return resources.length === 0;
 }
 
-/** Thousandths of that name, whatever the meta; 0 if there is none or it is no scalar. */
+/**
+ * Returns the total of the named scalar in thousandths, ignoring metadata. Returns 0 if it is missing or not a scalar.
+ */
 export function scalarOf(resources: Resources, name: string): number {
   let millis = 0;
   let isFound = false;
@@ -51,8 +53,8 @@ export function scalarOf(resources: Resources, name: string): number {
 }
 
 /**
- * Both together; ranges and sets are united. Equal names must be of equal kinds: for data from outside use
- * makeResources on the parts of both, which says so instead of failing.
+ * Adds scalars and takes the union of ranges and sets. Resources with the same name must have the same kind. For
+ * untrusted input use `makeResources`, which returns an error instead of throwing.
  */
 export function add(a: Resources, b: Resources): Resources {
   if (b.length === 0) return a;
@@ -79,15 +81,15 @@ export function add(a: Resources, b: Resources): Resources {
   return both;
 }
 
-/** `a` less `b`, which must be contained in it. */
+/** Returns `a` minus `b`. `a` must contain `b`. */
 export function subtract(a: Resources, b: Resources): Resources {
   assert(contains(a, b), "resources to subtract are not contained", { from: a, take: b });
   return without(a, b);
 }
 
 /**
- * What is left of `a` when all of `b` that it holds is taken away; never negative. Where the kinds differ (an agent
- * has come back with a scalar for what was a set, and the old one is still in use) nothing of that name is left.
+ * Saturating subtraction: returns `a` minus `b`, never negative. If the kinds differ, the resource is removed entirely.
+ * That happens when an agent reregisters with a scalar in place of a set that is still in use.
  */
 export function without(a: Resources, b: Resources): Resources {
   if (a === b) return NO_RESOURCES;
@@ -107,7 +109,7 @@ export function without(a: Resources, b: Resources): Resources {
   return left;
 }
 
-/** Whether all of `b` is in `a`, name by name and meta by meta. */
+/** Whether `a` contains `b`, matching by name and metadata. */
 export function contains(a: Resources, b: Resources): boolean {
   if (a === b || b.length === 0) return true;
   let index = 0;
@@ -124,7 +126,7 @@ export function equal(a: Resources, b: Resources): boolean {
   return a === b || (a.length === b.length && contains(a, b) && contains(b, a));
 }
 
-/** Whether a range or a set of one shares a number or an item with the other. Scalars never overlap. */
+/** Whether `a` and `b` have a range value or set item in common. Scalars never overlap. */
 export function overlap(a: Resources, b: Resources): boolean {
   if (a.length === 0) return false;
   const divisible = b.filter((resource) => resource.value.kind !== "scalar");
@@ -137,7 +139,7 @@ export function sum(all: Iterable<Resources>): Resources {
   return total;
 }
 
-/** The order of Resources: by name, then meta. */
+/** The sort order of Resources: by name, then meta. */
 export function compareKeys(a: Resource, b: Resource): number {
   if (a.name !== b.name) return compareText(a.name, b.name);
   return a.meta === b.meta ? 0 : compareText(a.meta, b.meta);
@@ -153,7 +155,7 @@ function addValues(a: ResourceValue, b: ResourceValue): ResourceValue {
   if (a.kind === "ranges" && b.kind === "ranges") {
     return { kind: "ranges", ranges: mergeRanges([...a.ranges, ...b.ranges]) };
   }
-  assert(a.kind === "set" && b.kind === "set", "resources of one name differ in kind", { a, b });
+  assert(a.kind === "set" && b.kind === "set", "resources with the same name differ in kind", { a, b });
   return { kind: "set", items: mergeItems([...a.items, ...b.items]) };
 }
 

@@ -1,4 +1,4 @@
-// The tree of roles: which role is above which, and what comes and goes with a role's place in it.
+// Maintains the role tree and the sums that are aggregated along it.
 import { asId, type RoleName } from "../kernel/ids.ts";
 import { type Amounts, addAmounts, takeAmounts } from "./amounts.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
@@ -9,23 +9,26 @@ import { NO_RESOURCES, type Resource, type Resources } from "./resources.ts";
 
 const SEPARATOR = "/";
 
-/** The role above; null for one at the top. */
+/** Returns the parent role, or null for a top-level role. */
 export function parentOf(role: RoleName): RoleName | null {
   const end = role.lastIndexOf(SEPARATOR);
   return end < 0 ? null : asId<RoleName>(role.slice(0, end));
 }
 
-/** The role, and all above it up to the top. */
+/** Yields the role, then its ancestors from the nearest to the top. */
 export function* withAncestors(role: RoleName): Generator<RoleName> {
   for (let each: RoleName | null = role; each !== null; each = parentOf(each)) yield each;
 }
 
-/** The roles at the top, in the order in which they came. */
+/** Returns the top-level roles in insertion order. */
 export function topRoles(s: AllocatorState): readonly RoleName[] {
   return [...s.roles.keys()].filter((role) => parentOf(role) === null);
 }
 
-/** The role's entry; made, after those above it, if there is none: the tree can be put together in the Map's order. */
+/**
+ * Returns the role's entry, creating it if needed. Ancestors are created first, so the tree can be rebuilt in Map
+ * order.
+ */
 export function ensureRole(s: AllocatorState, role: RoleName): RoleEntry {
   if (!s.roles.has(role)) {
     const parent = parentOf(role);
@@ -35,7 +38,7 @@ export function ensureRole(s: AllocatorState, role: RoleName): RoleEntry {
   return roleOf(s, role);
 }
 
-/** Forgets a role that nothing keeps, and then those above it for which the same is true. */
+/** Removes the role if it is unused, then any ancestors that become unused. */
 export function forgetRoleIfUnused(s: AllocatorState, role: RoleName): void {
   const entry = roleOf(s, role);
   const isKept = entry.clients.size > 0 || entry.children.size > 0;
@@ -64,7 +67,7 @@ export function takeFromRole(s: AllocatorState, role: RoleName, resources: Resou
   for (const each of withAncestors(role)) takeAmounts(roleOf(s, each).revocable, revocable);
 }
 
-/** What is reserved on an agent and held by nobody was `before` and is `now`. */
+/** Updates the roles after an agent's unallocated resources changed from `before` to `now`. */
 export function replaceReservedFree(s: AllocatorState, before: Resources, now: Resources): void {
   for (const [role, resource] of reservedIn(now)) {
     ensureRole(s, role);
@@ -90,13 +93,13 @@ function revocableOf(resources: Resources): Resources {
   return isPlain(resources) ? NO_RESOURCES : resources.filter(({ meta }) => factsOf(meta).revocable);
 }
 
-/** A framework of the role was given something: a turn of the role and of all above it. */
+/** Increments the allocation count of the role and its ancestors. */
 export function noteGiven(s: AllocatorState, role: RoleName): void {
   roleOf(s, role).own.given++;
   for (const each of withAncestors(role)) roleOf(s, each).given++;
 }
 
-/** A framework of the role has begun (1) or ceased (-1) to compete. */
+/** Records that a client of the role became live (1) or stopped being live (-1). */
 export function noteLive(s: AllocatorState, role: RoleName, change: 1 | -1): void {
   roleOf(s, role).own.liveClients += change;
   for (const each of withAncestors(role)) roleOf(s, each).liveClients += change;

@@ -1,9 +1,9 @@
-// Arithmetic on sets of text, kept as lists sorted by code units without repetition: one set has one form.
+// Arithmetic on sets of strings. Lists are canonical: sorted by code unit, without duplicates.
 import { compareText } from "../kernel/ids.ts";
 
 export type Items = readonly string[];
 
-/** The canonical form of items in any order, repeated or not. */
+/** Sorts and deduplicates items into canonical form. */
 export function mergeItems(items: Items): Items {
   return [...new Set(items)].sort(compareText);
 }

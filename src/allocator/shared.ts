@@ -1,6 +1,6 @@
-// Shared resources: persistent volumes that any number of tasks and offers may hold at one time. Each holder holds all
-// of it, so what is held of one, summed, is so many copies of it. It stays on offer while it is held, beside something
-// that nobody holds; and it counts once for an agent in whatever sum its holders are in, as in Mesos.
+// Shared resources are persistent volumes that many tasks and offers can hold at once. Each holder has a full copy, so
+// the allocated quantity is a multiple of the volume's size. A volume in use is still offered, but only together with
+// unallocated resources. As in Mesos, it counts once per agent toward each client's and role's allocation.
 import { asId, type RoleName } from "../kernel/ids.ts";
 import type { addAmounts, takeAmounts } from "./amounts.ts";
 import { SHARED_COPIES_OFFERED_MAX } from "./limits.ts";
@@ -10,7 +10,7 @@ import type { AgentEntry, AllocatorState, ClientNumber } from "./model.ts";
 import { add, contains, NO_RESOURCES, type Resource, type Resources, without } from "./resources.ts";
 import { withAncestors } from "./role-tree.ts";
 
-/** The field's name in a meta: without it there is no need to read the meta. */
+/** Metadata without this substring is not shared and need not be parsed. */
 const SHARED_FIELD = '"shared":';
 
 export function isShared({ meta }: Pick<Resource, "meta">): boolean {
@@ -21,17 +21,17 @@ export function sharedOf(resources: Resources): Resources {
   return isPlain(resources) ? NO_RESOURCES : resources.filter(isShared);
 }
 
-/** What can have one holder only. */
+/** Returns the resources that are not shared. */
 export function exclusiveOf(resources: Resources): Resources {
   return sharedOf(resources).length === 0 ? resources : resources.filter((each) => !isShared(each));
 }
 
-/** Whether anything of that name and meta is among the resources. */
+/** Whether `resources` has an element with the same name and metadata. */
 export function has(resources: Resources, { name, meta }: Resource): boolean {
   return resources.some((each) => each.name === name && each.meta === meta);
 }
 
-/** Both together, but of what is shared no more than one copy. */
+/** Adds `b` to `a`, skipping shared resources that `a` already has. */
 export function unite(a: Resources, b: Resources): Resources {
   return add(
     a,
@@ -39,24 +39,27 @@ export function unite(a: Resources, b: Resources): Resources {
   );
 }
 
-/** What the first have when the second, which they contain, are taken: all of what is shared. */
+/** Subtracts the non-shared part of `taken`. Shared resources remain in full. */
 export function withoutExclusive(from: Resources, taken: Resources): Resources {
   return without(from, exclusiveOf(taken));
 }
 
-/** Of each as much as the agent has, however many copies are named. */
+/** Returns one copy of each shared resource, however many copies `shared` contains. */
 export function oneCopyEach({ total }: AgentEntry, shared: Resources): Resources {
   return shared.length === 0 ? NO_RESOURCES : total.filter((resource) => has(shared, resource));
 }
 
-/** How many hold it. @param resource one copy, of a scalar */
+/**
+ * Returns the number of copies in `held`.
+ * @param resource a single copy of a scalar resource
+ */
 export function copiesIn(held: Resources, { name, meta, value }: Resource): number {
   const known = held.find((each) => each.name === name && each.meta === meta);
   if (known?.value.kind !== "scalar" || value.kind !== "scalar") return known === undefined ? 0 : 1;
   return Math.round(known.value.millis / value.millis);
 }
 
-/** What can be offered: what nobody holds, and if there is any such thing what is shared beside it. */
+/** Returns the offerable resources: the unallocated ones and, if there are any, the shared resources in use. */
 export function freeOf(total: Resources, allocated: Resources): Resources {
   const unheld = without(total, allocated);
   if (unheld.length === 0 || isPlain(total)) return unheld;
@@ -69,25 +72,25 @@ export function freeOf(total: Resources, allocated: Resources): Resources {
   return more.length === 0 ? unheld : add(unheld, more);
 }
 
-/** What of the agent's free resources nobody holds. */
+/** Returns the agent's free resources, excluding shared resources in use. */
 export function unheldOf({ free, allocated }: Pick<AgentEntry, "free" | "allocated">): Resources {
   if (allocated.length === 0 || sharedOf(free).length === 0) return free;
   return free.filter((resource) => !isShared(resource) || !has(allocated, resource));
 }
 
-/** Whether the resources can be held on the agent beside what is. */
+/** Whether the resources can be allocated in addition to the agent's current allocations. */
 export function isHoldable(agent: AgentEntry, resources: Resources): boolean {
   if (contains(agent.free, resources)) return true;
   return contains(unheldOf(agent), exclusiveOf(resources)) && contains(agent.total, sharedOf(resources));
 }
 
-/** Whether there is nothing among them but what is shared and held already: no offer is made of it alone. */
+/** Whether the resources consist only of shared resources in use, which are never offered on their own. */
 export function isHeldAnyway({ allocated }: AgentEntry, resources: Resources): boolean {
   if (allocated.length === 0 || isPlain(resources)) return false;
   return resources.every((resource) => has(allocated, resource) && isShared(resource));
 }
 
-/** Whether somebody in the role or below it holds the resource on the agent. */
+/** Whether a client in the role's subtree holds the resource on the agent. */
 export function isHeldWithin(
   s: AllocatorState,
   { allocations }: AgentEntry,
@@ -100,7 +103,7 @@ export function isHeldWithin(
   return false;
 }
 
-/** Whether the resource is shared and held on the agent by the client, or by any of the group. @param who as ranked */
+/** Whether the resource is shared and already allocated on the agent to `owner`, a client or a sorter group. */
 export function isCountedFor(
   s: AllocatorState,
   agent: AgentEntry,
@@ -117,8 +120,8 @@ export function isCountedFor(
 }
 
 /**
- * The client begins (before it is noted) or ceases (after) to hold the shared resources on the agent: adds them to the
- * sums in which they are not counted by others, or takes them away.
+ * Adds or subtracts shared resources in the client's and its roles' sums, skipping sums in which another holder counts
+ * them. Call it before recording an allocation and after removing one.
  */
 export function countShared(
   s: AllocatorState,

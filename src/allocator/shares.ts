@@ -1,10 +1,10 @@
-// Dominant shares (Ghodsi et al. 2011): the largest of allocated / total over the names of scalars, compared exactly.
-// Doubles decide wherever they can: it is done twice for every offer of a cycle.
+// Dominant shares (Ghodsi et al. 2011): the maximum of allocated / total over all scalar resources, compared exactly.
+// Comparisons are on the hot path of a cycle, so they use doubles whenever the result is unambiguous.
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
 import { compareText } from "../kernel/ids.ts";
 import type { AllocatorState, DominantShare, ShareOwner } from "./model.ts";
 
-/** `amount / (total × weight)`: whole numbers that are exact as doubles. */
+/** `amount / (total × weight)`. All three are safe integers. */
 export interface Fraction {
   readonly amount: number;
   readonly total: number;
@@ -14,8 +14,8 @@ export interface Fraction {
 const NOTHING: Fraction = { amount: 0, total: 1, weight: 1 };
 
 /**
- * Two products and a quotient of doubles are each off by at most one part in 2^53, so quotients that differ by more
- * than this part of the larger one are in the right order.
+ * Each floating-point product and quotient has a relative error of at most 2^-53, so quotients whose relative
+ * difference exceeds this threshold are ordered correctly.
  */
 const DECISIVE_DIFFERENCE = 2 ** -48;
 
@@ -34,8 +34,8 @@ export function compareFractions(a: Fraction, b: Fraction): number {
 }
 
 /**
- * Compares `a × b` with `c × d` exactly: a product of doubles is the rounded product and what rounding left off, which
- * is a double too (Dekker 1971, "A floating-point technique for extending the available precision", section 5).
+ * Compares `a × b` with `c × d` exactly. A product of doubles is the rounded product plus a rounding error that is
+ * itself a double (Dekker 1971, "A floating-point technique for extending the available precision", section 5).
  */
 function compareProducts(a: number, b: number, c: number, d: number): number {
   const left = a * b;
@@ -53,15 +53,15 @@ function roundedOff(a: number, b: number, product: number): number {
   return lowA * lowB - (product - highA * highB - lowA * highB - highA * lowB);
 }
 
-/** The upper 26 bits of the 53. */
+/** Returns the upper 26 of the 53 significand bits. */
 function upperHalf(value: number): number {
   const scaled = value * (2 ** 27 + 1);
   return scaled - (scaled - value);
 }
 
 /**
- * The largest of `amounts[i] / totals[i]`, the first of equals; totals of 0 do not count.
- * @param weight thousandths, or 1 where there is no weight
+ * Returns the maximum of `amounts[i] / totals[i]`, the first in case of a tie. Ignores totals of 0.
+ * @param weight in thousandths, or 1 if unweighted
  */
 export function dominantFraction(
   amounts: readonly number[],
@@ -80,8 +80,8 @@ export function dominantFraction(
 }
 
 /**
- * The share without weight, for display: of offered and used resources together.
- * @param excluded names that do not count
+ * Returns the unweighted dominant share of offered and used resources, for display.
+ * @param excluded resource names to ignore
  */
 export function dominantShare(
   s: AllocatorState,
@@ -101,12 +101,12 @@ export function dominantShare(
   return { resource, numerator: BigInt(best.amount), denominator: BigInt(best.total) };
 }
 
-/** Scalars of all agents, active or not: thousandths by name. */
+/** Returns the scalar totals of all agents, including inactive ones, in thousandths by name. */
 export function totals(s: AllocatorState): ReadonlyMap<string, number> {
   return s.totals;
 }
 
-/** Scalars offered to and used by a role or a framework in a role: thousandths by name; empty if there is none. */
+/** Returns the scalars offered to or used by the owner, in thousandths by name. Empty for an unknown owner. */
 export function allocatedOf(s: AllocatorState, owner: ShareOwner): ReadonlyMap<string, number> {
   if (!("frameworkId" in owner)) return s.roles.get(owner.role)?.allocated ?? new Map();
   return clientAmounts(s, owner.frameworkId, owner.role);

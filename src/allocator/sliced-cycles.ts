@@ -1,7 +1,7 @@
-// Allocation cycles cut into slices, for a leader that has other work to do: a slice ends when it has made as many offers
-// or done as much work as it may, and the next goes on where it ended, with the state as it is then. As long as nothing
-// else happens in between, the slices of a cycle give together what one whole cycle gives (with DRF: what is drawn by
-// chance is drawn anew). What is kept from one slice to the next is no part of the state: another leader begins a new cycle.
+// Splits allocation cycles into slices, so that they do not block the leader's event loop. A slice ends at its offer or
+// work limit, and the next one resumes on the current state. If the state is otherwise unchanged, the slices produce
+// the same allocations as one full cycle (with DRF; the random sorter shuffles again). Progress is not replicated, so a
+// new leader starts a new cycle.
 import type { AgentId, Millis } from "../kernel/ids.ts";
 import { AgentRing, placeAfter } from "./agent-ring.ts";
 import { type AgentRemainder, Cycle, DEFAULT_MINIMUM, wholeOf } from "./allocate.ts";
@@ -23,31 +23,31 @@ import { has, sharedOf } from "./shared.ts";
 import { Work } from "./work.ts";
 
 export interface SliceOptions extends AllocateOptions {
-  /** In the unit of WORK_PER_SLICE_MAX, which it is unless given. At least one agent is looked at. */
+  /** Defaults to WORK_PER_SLICE_MAX. A slice always visits at least one agent. */
   readonly workMax?: number;
 }
 
 type Stage = "guarantees" | "rest";
 
-/** Where a cycle is. */
+/** The progress of a cycle. */
 interface Run {
-  /** In the order of their ids. */
+  /** In id order. */
   readonly agents: readonly AgentId[];
-  /** Place of the agent whose turn comes first. */
+  /** The index of the first agent to visit. */
   readonly start: number;
-  /** How many have had their turn in this stage. */
+  /** The number of agents visited in this stage. */
   at: number;
-  /** All agents have their turn for what roles lack of their guarantees, and then again for the rest. */
+  /** All agents are visited twice: first for unsatisfied guarantees, then for the remaining resources. */
   stage: Stage;
-  /** How many slices have ended before an agent's turn, for constraints were to be evaluated first. */
+  /** The number of slices that ended early to wait for constraint evaluation. */
   behind: number;
-  /** Where it is with its optimistic offers, which come last: nowhere yet, or there, or it has made all of them. */
+  /** The progress of the optimistic offers, which come last: null before they start, "all" when they are complete. */
   shown: OptimisticPlace | null | "all";
-  /** What slices have given of what is shared: free again at once, but a cycle gives one copy of it only. */
+  /** The shared resources that earlier slices allocated. They remain free, but a cycle allocates only one copy. */
   readonly copied: Map<AgentId, Resources>;
 }
 
-/** What a slice works with. */
+/** The context of one slice. */
 interface Slice {
   readonly state: AllocatorState;
   readonly cycle: Cycle;
@@ -55,15 +55,15 @@ interface Slice {
   readonly closedKindOf: Gate;
   readonly work: Work;
   readonly workMax: number;
-  /** By place in the run's list: what was free on the agent when it was too little for everybody, as it is still. */
+  /** By agent index: the free resources that were below the minimum. The agent is skipped while they are unchanged. */
   readonly tooLittle: (Resources | undefined)[];
 }
 
-/** What a slice made, all in one stage. */
+/** The result of the last slice. All its allocations belong to one stage. */
 interface Made {
   readonly allocations: readonly Allocation[];
   readonly stage: Stage;
-  /** As it was before. */
+  /** The optimistic cursor before the slice. */
   readonly shown: OptimisticPlace | null;
   readonly turn: number;
 }
@@ -77,21 +77,20 @@ interface TooLittle {
 export class SlicedCycles {
   readonly #ring: AgentRing = new AgentRing();
   #ranking: Ranking | null = null;
-  /** Null before the first cycle and while one begins. */
+  /** Null before the first cycle and while a cycle is being prepared. */
   #run: Run | null = null;
   #isBeginning = false;
   #made: Made | null = null;
   #tooLittle: TooLittle = { agents: [], minimum: [], free: [] };
 
-  /** Whether a cycle has begun and not ended: the next call of `next` goes on with it. */
+  /** Whether a cycle is in progress. If so, `next` continues it. */
   get isUnderWay(): boolean {
     return this.#isBeginning || (this.#run !== null && !isOver(this.#run));
   }
 
   /**
-   * The next slice of the cycle under way, or of a new one if there is none. What it returns is to be carried out before
-   * the next call.
-   * @param turn grows when something that was returned is carried out: if it has not, that is returned again
+   * Runs the next slice, starting a new cycle if none is in progress. Apply the result before the next call.
+   * @param version increases when a result is applied; if it is unchanged, the last slice is repeated
    */
   next(s: AllocatorState, now: Millis, options: SliceOptions, turn: number): readonly Allocation[] {
     if (this.#made?.turn === turn) this.goBackTo(0);
@@ -109,11 +108,11 @@ export class SlicedCycles {
     return allocations;
   }
 
-  /** The allocations of the last slice from that place on are not carried out: their agents have their turn again. */
+  /** Discards the last slice's allocations from `index` on, so that their agents are visited again. */
   goBackTo(place: number): void {
     const first = this.#made?.allocations[place];
     if (first === undefined || this.#made === null || this.#run === null) return;
-    // Of optimistic offers it is all or nothing: others than those left out come in the next cycle.
+    // Optimistic offers are rewound entirely or not at all. After a partial discard, the next cycle makes new ones.
     if (first.optimistic === true) {
       if (place === 0) this.#run.shown = this.#made.shown;
       return;
@@ -126,7 +125,7 @@ export class SlicedCycles {
     this.#made = { ...this.#made, allocations: this.#made.allocations.slice(0, place) };
   }
 
-  /** Null if a slice is over before all agents are in order, or when all frameworks are for the first time. */
+  /** Returns null if this slice was spent on sorting new agents or on the initial sort of the frameworks. */
   #begin(s: AllocatorState, options: SliceOptions): Run | null {
     const agents = s.live.all === 0 ? [] : this.#agents(s);
     if (agents !== null && this.#ranking === null && s.live.all >= FIRST_RANKED_ALONE_MIN) {
@@ -171,7 +170,10 @@ export class SlicedCycles {
   }
 }
 
-/** @returns the stage in which it has made what it made */
+/**
+ * Visits agents until the slice ends.
+ * @returns the stage of the slice's allocations
+ */
 function goOn(run: Run, slice: Slice): Stage {
   const { cycle, work, workMax } = slice;
   while (!hadItsTurns(run)) {
@@ -186,7 +188,7 @@ function goOn(run: Run, slice: Slice): Stage {
   return run.stage;
 }
 
-/** @returns false if the agent's turn is not over and the slice ends here */
+/** @returns false if the slice must end before this agent is complete */
 function hasItsTurn(run: Run, slice: Slice): boolean {
   const { state, cycle, demands, work, tooLittle } = slice;
   const place = (run.start + run.at) % run.agents.length;
@@ -206,7 +208,7 @@ function hasItsTurn(run: Run, slice: Slice): boolean {
   return true;
 }
 
-/** What is free on the agent, without what the cycle has given a copy of. */
+/** Returns the agent's free resources, minus the shared resources that this cycle has already allocated. */
 function leftOf({ copied }: Run, agentId: AgentId, agent: AgentEntry): AgentRemainder {
   const rest = wholeOf({ agentId, agent });
   const given = copied.get(agentId);
@@ -221,7 +223,7 @@ function noteCopied({ copied }: Run, allocations: readonly Allocation[]): void {
   }
 }
 
-/** What the slice has given, and optimistic offers as far as it comes with them. */
+/** Returns the slice's allocations, plus the optimistic offers that fit its work budget. */
 function show(
   run: Run,
   { cycle, demands, workMax }: Slice,

@@ -1,15 +1,15 @@
-// A long list kept in order while those that come first are moved back again and again: in blocks, so that moving one
-// costs about as much in a list of thousands as in one of a few hundred.
+// A sorted list optimized for repeatedly moving front elements back. It is stored in blocks, so a move costs about the
+// same with thousands of elements as with a few hundred.
 
-/** Where a block has grown to twice that, it is parted. */
+/** A block is split when it reaches twice this length. */
 const BLOCK_LENGTH = 64;
 
 export class SortedList<C> {
   readonly #compare: (a: C, b: C) => number;
-  /** None is empty, unless the list is. */
+  /** No block is empty, unless the list is. */
   #blocks: C[][];
 
-  /** @param list in order */
+  /** @param list must be sorted */
   constructor(list: readonly C[], compare: (a: C, b: C) => number) {
     this.#compare = compare;
     this.#blocks = [];
@@ -19,9 +19,9 @@ export class SortedList<C> {
   }
 
   /**
-   * The first one of which something is taken, in order, comes behind all that now come before it.
-   * @param take changes the place of what it returns something for, and of no other
-   * @returns what was taken; null if there was nothing
+   * Finds the first element for which `take` returns a result, and moves it to its new sorted position.
+   * @param take may only change the sort key of the element for which it returns a result
+   * @returns the result of `take`, or null if there was none
    */
   first<R>(take: (each: C) => R | null): R | null {
     for (const [place, block] of this.#blocks.entries()) {
@@ -35,7 +35,7 @@ export class SortedList<C> {
     return null;
   }
 
-  /** In order. */
+  /** Iterates in sort order. */
   *[Symbol.iterator](): Generator<C> {
     for (const block of this.#blocks) yield* block;
   }
@@ -51,7 +51,10 @@ export class SortedList<C> {
     if (from.length === 0) this.#blocks.splice(place, 1);
   }
 
-  /** The last block from that place on that begins before the one that is moved; that place if there is none. */
+  /**
+   * Returns the last block after `blockIndex` whose first element sorts before `moved`, or `blockIndex` if there is
+   * none.
+   */
   #lastThatBegins(place: number, moved: C): number {
     let low = place + 1;
     let high = this.#blocks.length;

@@ -1,6 +1,6 @@
-// How much a cycle has done, counted in steps and never in time, so that where it is cut follows from the state alone.
+// Counts a cycle's work in steps rather than time, so that slice boundaries are deterministic.
 
-/** In the unit of WORK_PER_SLICE_MAX. */
+/** In the same unit as WORK_PER_SLICE_MAX. */
 export class Work {
   done = 0;
 }

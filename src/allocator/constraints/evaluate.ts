@@ -1,8 +1,8 @@
-// Whether an agent satisfies constraints, with Mesos' meaning: a text predicate holds for an attribute that is no text,
-// and for one that is missing only the negative predicates hold.
+// Evaluates offer constraints against an agent with Mesos' semantics: text predicates hold for non-text attributes, and
+// only negative predicates hold for missing attributes.
 import type { AgentFacts, AttributeConstraint, Predicate, RoleConstraints, Selector } from "./model.ts";
 
-/** Whether the whole text matches; null for an expression that cannot be read. */
+/** Whether the regex matches the whole text; null if the regex is invalid. */
 export type MatchText = (regex: string, text: string) => boolean | null;
 
 export type SelectedValue =
@@ -11,7 +11,7 @@ export type SelectedValue =
   /** A scalar, ranges or a set. */
   | { readonly kind: "not-text" };
 
-/** A constraint that does not hold, and what the agent has instead. */
+/** An unsatisfied constraint and the agent's actual value. */
 export interface ConstraintFailure {
   readonly constraint: AttributeConstraint;
   readonly value: SelectedValue;
@@ -21,7 +21,7 @@ export function satisfies(constraints: RoleConstraints, facts: AgentFacts, match
   return constraints.some((group) => group.every((constraint) => holds(constraint, facts, matches)));
 }
 
-/** The first constraint of each group that does not hold; empty if the agent satisfies one group or more. */
+/** Returns the first unsatisfied constraint of each group, or an empty list if any group is satisfied. */
 export function failuresOf(
   constraints: RoleConstraints,
   facts: AgentFacts,
@@ -54,7 +54,7 @@ const HOLDS_WHEN_MISSING: ReadonlySet<Predicate["kind"]> = new Set([
   "text-not-matches",
 ]);
 
-/** An expression that cannot be read matches nothing and differs from nothing: the agent is left out. */
+/** An invalid regex fails both `text-matches` and `text-not-matches`, so the agent is excluded. */
 function holdsForText(predicate: Predicate, text: string, matches: MatchText): boolean {
   switch (predicate.kind) {
     case "exists":

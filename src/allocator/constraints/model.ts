@@ -1,12 +1,12 @@
-// Offer constraints: which agents a framework in a role wants to be offered, by their attributes. Plain data, part of
-// the log; what a constraint means is in evaluate.ts.
+// Offer constraints select, by attribute, the agents that a framework wants offers from in a role. These types are
+// stored in the log; evaluate.ts defines their semantics.
 
 export type Pseudoattribute = "hostname" | "region" | "zone";
 
 export type Selector =
-  /** The first attribute of that name. */
+  /** The first attribute with this name. */
   | { readonly kind: "attribute"; readonly name: string }
-  /** Of the agent's fault domain; an agent without one has neither. */
+  /** Region and zone come from the agent's fault domain, and are missing if it has none. */
   | { readonly kind: Pseudoattribute };
 
 export type Predicate =
@@ -14,7 +14,7 @@ export type Predicate =
   | { readonly kind: "not-exists" }
   | { readonly kind: "text-equals"; readonly value: string }
   | { readonly kind: "text-not-equals"; readonly value: string }
-  /** The whole text matches; RE2's syntax. */
+  /** Matches the whole text, in RE2 syntax. */
   | { readonly kind: "text-matches"; readonly regex: string }
   | { readonly kind: "text-not-matches"; readonly regex: string };
 
@@ -23,20 +23,20 @@ export interface AttributeConstraint {
   readonly predicate: Predicate;
 }
 
-/** One group must hold; in a group all constraints must. Never empty, nor is a group. */
+/** An OR of groups, each an AND of constraints. Neither the list nor a group is empty. */
 export type RoleConstraints = readonly (readonly AttributeConstraint[])[];
 
-/** What constraints can ask of an agent. Never changed in place: another object stands for another version. */
+/** The agent properties that constraints can select. Immutable: caches detect changes by object identity. */
 export interface AgentFacts {
   readonly hostname: string;
   readonly region: string | null;
   readonly zone: string | null;
-  /** In the agent's order. */
+  /** In the order that the agent reported. */
   readonly attributes: readonly AgentAttribute[];
 }
 
 export interface AgentAttribute {
   readonly name: string;
-  /** Null for an attribute that is no text: scalar, ranges or set. */
+  /** Null for a scalar, ranges or set attribute. */
   readonly text: string | null;
 }

@@ -1,5 +1,5 @@
-// Regular expressions of constraints: RE2's syntax and meaning in time linear in the text, by RE2JS. This file alone knows
-// that engine. Refusals are worded as RE2 (C++) words them, because frameworks know those words from Mesos.
+// Regexes in offer constraints: RE2 syntax and linear-time matching, using RE2JS. No other file depends on that
+// library. Error messages follow C++ RE2, because frameworks know them from Mesos.
 import { RE2JS } from "re2js";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import {
@@ -14,7 +14,7 @@ import {
 
 export interface RegexLimits {
   readonly memoryBytes: number;
-  /** Instructions. */
+  /** In instructions. */
   readonly programSize: number;
 }
 
@@ -25,15 +25,15 @@ export const DEFAULT_REGEX_LIMITS: RegexLimits = {
 
 const TOO_LARGE = "pattern too large - compile failed";
 
-/** RE2 gives two thirds of its memory to the forward program: a head, then eight bytes for each instruction. */
+/** RE2 gives two thirds of its memory to the forward program: a header, then eight bytes per instruction. */
 const FORWARD_SHARE = 2 / 3;
 const PROGRAM_HEAD_BYTES = 432;
 const INSTRUCTION_BYTES = 8;
 
-/** RE2JS's instructions that RE2 does not count in a finished program: choices and jumps. */
+/** RE2JS opcodes (alternations and jumps) that RE2 does not count in its final program. */
 const UNCOUNTED_OPERATIONS: ReadonlySet<unknown> = new Set([1, 2, 7]);
 
-/** RE2JS says what Go's engine says; left that, right what RE2 says. What is not here is said alike by both. */
+/** Maps RE2JS's error messages, which come from Go, to RE2's. Unlisted messages are the same in both. */
 const WORDS_OF_RE2: Readonly<Record<string, string>> = {
   "missing closing ]": "missing ]",
   "missing closing )": "missing )",
@@ -46,7 +46,7 @@ const WORDS_OF_RE2: Readonly<Record<string, string>> = {
   "duplicate capture group name": "invalid named capture group",
 };
 
-/** What Mesos would say against the expression, null if nothing. */
+/** Returns Mesos' validation error for the regex, or null if it is valid. */
 export function problemOfRegex(regex: string, limits: RegexLimits): string | null {
   const compiled = compile(regex);
   const instructions = compiled.ok ? compiled.value.programSize() : 0;
@@ -60,13 +60,13 @@ export function problemOfRegex(regex: string, limits: RegexLimits): string | nul
   );
 }
 
-/** Compiled expressions, the newest kept. An expression's automaton grows with the texts it sees, hence the renewal. */
+/** An LRU cache of compiled regexes. Entries are recompiled periodically, because an automaton grows with its input. */
 export class RegexCache {
   readonly #compiled: Map<string, { readonly regex: RE2JS | null; matches: number }> = new Map();
 
   #work = 0;
 
-  /** Whether the whole text matches; null for an expression that cannot be read. */
+  /** Whether the regex matches the whole text; null if the regex is invalid. */
   readonly matches = (regex: string, text: string): boolean | null => {
     const entry = this.#entry(regex);
     if (entry.regex === null) return null;
@@ -75,7 +75,7 @@ export class RegexCache {
     return entry.regex.testExact(text);
   };
 
-  /** What all matches and compilations have cost, in the unit of EVALUATION_COST. */
+  /** The total cost of all matches and compilations, in units of EVALUATION_COST. */
   get work(): number {
     return this.#work;
   }
@@ -118,14 +118,14 @@ function wordsOf(cause: unknown): string {
   return `${WORDS_OF_RE2[description] ?? description}${input}`;
 }
 
-/** Instructions that RE2 would have room for while it compiles. */
+/** Returns how many instructions fit into RE2's memory limit during compilation. */
 function roomOf({ memoryBytes }: RegexLimits): number {
   return Math.floor((Math.floor(memoryBytes * FORWARD_SHARE) - PROGRAM_HEAD_BYTES) / INSTRUCTION_BYTES);
 }
 
 /**
- * At most RE2's own program size: its program counts bytes where this one counts characters, and more of both for what
- * may precede a match. So what Mesos takes is taken here.
+ * Returns a lower bound of RE2's program size, so that every regex that Mesos accepts is accepted. RE2 counts bytes
+ * where RE2JS counts characters, and adds instructions for the unanchored prefix.
  */
 function finishedSize(compiled: RE2JS): number {
   const program: unknown = compiled.re2().prog;

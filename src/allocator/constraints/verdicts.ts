@@ -1,6 +1,6 @@
-// Remembered answers to "does this agent satisfy these constraints?": one byte for each pair, so that a cycle in which
-// nothing has changed evaluates nothing. Derived from the state and never part of it: it may be thrown away at any time.
-// Constraints and facts are known by identity, for neither is ever changed in place; equal constraints share answers.
+// Caches whether an agent satisfies a constraint set, in one byte per pair, so that a cycle without changes evaluates
+// nothing. The cache is not part of the replicated state and can be dropped at any time. Constraints and agent
+// properties are immutable and compared by identity; equal constraint sets share a table.
 import type { AgentId } from "../../kernel/ids.ts";
 import { type ConstraintFailure, failuresOf, satisfies } from "./evaluate.ts";
 import { EVALUATION_COST, VERDICT_BYTES_MAX } from "./limits.ts";
@@ -11,18 +11,18 @@ const UNKNOWN = 0;
 const SATISFIES = 1;
 const EXCLUDED = 2;
 
-/** An agent's place in the tables; its own count of exclusions is for whoever counts (demands.ts). */
+/** An agent's index in the result tables. `counted` is the exclusion count that RequirementsChecker caches. */
 export interface AgentSlot {
   readonly index: number;
   facts: AgentFacts;
-  /** Changes with the agent's facts. */
+  /** Incremented when the agent's properties change. */
   version: number;
   counted: {
     readonly round: number;
     readonly version: number;
     readonly gpu: boolean;
     readonly remote: boolean;
-    /** What was free on the agent. */
+    /** The agent's free resources when the count was taken. */
     readonly free: object;
     readonly count: number;
   } | null;
@@ -31,22 +31,22 @@ export interface AgentSlot {
 interface Table {
   readonly constraints: RoleConstraints;
   verdicts: Uint8Array;
-  /** Agents below this index have been evaluated, unless their facts have changed since. */
+  /** Agents below this index have been evaluated, unless their properties have changed since. */
   filled: number;
-  /** The cycle in which it was last asked. */
+  /** The cycle that last used this table. */
   usedIn: number;
 }
 
 export interface ConstraintCacheOptions {
   readonly bytesMax?: number;
   /**
-   * What one cycle may spend on evaluation (in the unit of EVALUATION_COST); what it does not come to counts as excluded
-   * in that cycle, and `isBehind` says so. Without it a cycle evaluates all that it needs.
+   * The evaluation budget per cycle, in units of EVALUATION_COST. Once it is spent, unevaluated agents count as
+   * excluded for that cycle and `isBehind` is set. Unlimited by default.
    */
   readonly workMax?: number;
 }
 
-/** Places that the first table has; tables grow with the number of agents. */
+/** The initial table capacity. Tables grow with the number of agents. */
 const FIRST_CAPACITY = 64;
 
 export class ConstraintCache {
@@ -54,9 +54,9 @@ export class ConstraintCache {
   readonly #workMax: number;
   readonly #regexes: RegexCache = new RegexCache();
   readonly #slots: Map<AgentId, AgentSlot> = new Map();
-  /** By index. */
+  /** The slots by index. */
   readonly #places: AgentSlot[] = [];
-  /** By text, for equal constraints; the one used longest ago comes first. */
+  /** Keyed by the constraints' JSON, least recently used first. */
   readonly #tables: Map<string, Table> = new Map();
   readonly #texts: WeakMap<object, string> = new WeakMap();
   #bytes = 0;
@@ -75,24 +75,24 @@ export class ConstraintCache {
     this.#workMax = workMax;
   }
 
-  /** How often constraints were held against an agent, since the beginning. */
+  /** The total number of evaluations. */
   get evaluations(): number {
     return this.#evaluations;
   }
 
-  /** Bytes of remembered answers. */
+  /** The size of the cached results. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Whether the last cycle could not evaluate all that it needed: the next one goes on. */
+  /** Whether the last cycle ran out of evaluation budget. The next cycle continues the work. */
   get isBehind(): boolean {
     return this.#behind;
   }
 
   /**
-   * Begins a cycle. Agents that are no more are forgotten when they have become many.
-   * @param inUse the constraints that it may ask about: others go first when there is no more room
+   * Starts a cycle. Clears the cache if it holds too many removed agents.
+   * @param inUse the constraints that this cycle may query; their tables are not evicted
    */
   begin(
     agents: ReadonlyMap<AgentId, unknown>,
@@ -106,14 +106,14 @@ export class ConstraintCache {
     if (inUse.length === 0) return;
     for (const constraints of inUse) this.#use(this.textOf(constraints));
     if (this.#agentCount === agents.size) return;
-    // All that are new before any is asked about, so that a table is filled in one go.
+    // Assign slots to all new agents up front, so that each table is filled in one pass.
     for (const agentId of agents.keys()) this.slotOf(agentId, factsOf(agentId));
     this.#agentCount = agents.size;
   }
 
   /**
-   * A number that stays the same as long as the members do, compared one by one by identity: what was counted over
-   * them need not be counted again.
+   * Returns a generation number that changes only when `members` changes, compared element-wise by identity. Counts
+   * cached under the same generation are still valid.
    */
   roundOf(members: readonly unknown[]): number {
     const before = this.#round.members;
@@ -149,7 +149,7 @@ export class ConstraintCache {
     return verdict === EXCLUDED;
   }
 
-  /** Equal objects have equal texts. They must never be changed in place. */
+  /** Returns the memoized JSON of an immutable object, for use as a cache key. */
   textOf(asked: object): string {
     const known = this.#texts.get(asked);
     if (known !== undefined) return known;
@@ -162,7 +162,7 @@ export class ConstraintCache {
     return failuresOf(constraints, facts, this.#regexes.matches);
   }
 
-  /** One table after the other, so that its expressions are compiled once. */
+  /** Fills a whole table at once, so that its regexes are compiled only once. */
   #fill(table: Table): void {
     while (table.filled < this.#places.length && this.#mayWork()) {
       const slot = this.#places[table.filled];
@@ -185,7 +185,7 @@ export class ConstraintCache {
     return false;
   }
 
-  /** A table with room for all agents; null if there is no memory for it. */
+  /** Returns a table large enough for all agents, or null if it would exceed the memory limit. */
   #tableFor(constraints: RoleConstraints, index: number): Table | null {
     const text = this.textOf(constraints);
     const known = this.#tables.get(text);
@@ -202,7 +202,7 @@ export class ConstraintCache {
     return table;
   }
 
-  /** Tables of this cycle stay, or they would drive each other out again and again. */
+  /** Never evicts tables that this cycle uses, to avoid thrashing. */
   #makeRoom(bytes: number, beside: string): boolean {
     for (const [oldest, { verdicts, usedIn }] of this.#tables) {
       if (this.#bytes + bytes <= this.#bytesMax) return true;

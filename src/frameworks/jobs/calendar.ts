@@ -1,8 +1,9 @@
-// When schedules are due: cron in a time zone (cron.ts reads the expression), and ISO 8601's repeating intervals.
+// Computes when schedules are due: cron expressions in a time zone (parsed by cron.ts), and ISO 8601 repeating
+// intervals.
 //
-// Where clocks are turned, each hour that a pattern names has its run once. One for every hour runs in every hour that passes,
-// in both of those that the clock shows twice. One for certain hours runs the first time that the clock shows them; if the
-// clock skips them, right after that.
+// Across daylight saving transitions, an hourly expression runs in every elapsed hour, including both occurrences of a
+// repeated hour. An expression with specific hours runs at the first occurrence of a repeated time, and immediately
+// after the transition for a skipped time.
 import { REMEMBERED_MAX } from "./core/limits.ts";
 import type { Calendar } from "./core/ports.ts";
 import { type CronMatcher, cronMatcher, fieldsOf } from "./cron.ts";
@@ -11,10 +12,10 @@ import { nextOfInterval, readInterval } from "./interval.ts";
 import { TimeZone } from "./time-zone.ts";
 
 const MINUTE_MS = 60_000;
-/** Ways to write "every hour" in a pattern's second field. */
+/** The spellings of "every hour" in the hour field. */
 const EVERY_HOUR: ReadonlySet<string> = new Set(["*", "*/1", "0-23", "0-23/1", "0/1", "/1"]);
 
-/** Patterns, intervals and time zones are read once. */
+/** Creates a calendar that caches parsed expressions, intervals and time zones. */
 export function createCalendar(): Calendar {
   const patternOf = remembering((cron) => cronMatcher({ cron }));
   const extendedOf = remembering((cronText) => cronMatcher({ cronText }));
@@ -32,7 +33,7 @@ export function createCalendar(): Calendar {
     const known = intervalOf(interval);
     return known && nextOfInterval(known, zone, afterMs);
   };
-  // Many jobs have the same times.
+  // Cached, because many jobs share a schedule.
   const next = (schedule: Schedule, afterMs: number): number | undefined => {
     const key = `${schedule.timezone} ${schedule.cron ?? schedule.cronText ?? schedule.interval}`;
     const known = found.get(key);
@@ -53,7 +54,7 @@ function remembering<Value>(read: (text: string) => Value): (text: string) => Va
   };
 }
 
-/** Those of jobs that are gone go, too, in the end. */
+/** Clears the cache when it is full, which eventually evicts the entries of deleted jobs. */
 function remember<Value>(known: Map<string, Value>, text: string, value: Value): void {
   if (known.size >= REMEMBERED_MAX) known.clear();
   known.set(text, value);
@@ -64,7 +65,7 @@ function isHourly(cron: string): boolean {
   return first === "@hourly" || EVERY_HOUR.has(hour);
 }
 
-/** Follows the time that passes, from one turn of the clocks to the next. */
+/** Follows elapsed time, one UTC offset transition at a time. */
 function nextHourly(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): number | undefined {
   let shown = matchAfter(zone.shownAt(afterMs));
   for (let after = afterMs; shown !== undefined; ) {
@@ -72,13 +73,13 @@ function nextHourly(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): n
     const turn = zone.turnBetween(after, at);
     if (turn === undefined) return at;
     after = turn;
-    // What the clocks show right at their turn may match, too.
+    // The local time at the transition itself may also match.
     shown = matchAfter(zone.shownAt(turn) - 1);
   }
   return undefined;
 }
 
-/** Follows what the clocks show; what they show twice counts the first time. */
+/** Follows local time. A repeated local time matches only at its first occurrence. */
 function nextByTheClock(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): number | undefined {
   let shown = matchAfter(zone.shownAt(afterMs));
   while (shown !== undefined) {
@@ -89,7 +90,7 @@ function nextByTheClock(matchAfter: CronMatcher, zone: TimeZone, afterMs: number
   return undefined;
 }
 
-/** Looks back further and further: schedules know their next time only. */
+/** Searches backward in doubling windows, because a schedule can only compute its next time. */
 function lastOf(next: Calendar["next"], schedule: Schedule, after: number, before: number) {
   let found: number | undefined;
   for (let back = MINUTE_MS; found === undefined; back *= 2) {

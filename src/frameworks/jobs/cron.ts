@@ -5,7 +5,7 @@ import type { DayMatch, Schedule } from "./definitions/types.ts";
 
 type StoredCron = Pick<Schedule, "cron" | "cronText">;
 
-/** The first match after a local time. Both are milliseconds, as if the time zone were UTC. */
+/** Returns the first match after a local time. Both times are in milliseconds, as if the time zone were UTC. */
 export type CronMatcher = (afterMs: number) => number | undefined;
 
 const DAY_MS = 86_400_000;
@@ -29,7 +29,8 @@ export function readCron(text: string, dayMatch: DayMatch = "BOTH"): Result<Stor
   try {
     const fields = rewrite(text, dayMatch);
     compile(fields);
-    if (dayMatch === "BOTH" && isImpossibleDate(fields)) return err("names a day that its month never has");
+    if (dayMatch === "BOTH" && isImpossibleDate(fields))
+      return err("specifies a day that does not exist in that month");
     if (isExtended(fields)) {
       return dayMatch === "BOTH" ? ok({ cronText: text }) : err("a year or L-n needs dayMatch BOTH");
     }
@@ -40,7 +41,7 @@ export function readCron(text: string, dayMatch: DayMatch = "BOTH"): Result<Stor
   }
 }
 
-/** The inverse of `readCron`. `dayMatch` is left out where the default has the same meaning. */
+/** The inverse of `parseCron`. Omits `dayMatch` if the default has the same meaning. */
 export function showCron({ cron, cronText = cron }: StoredCron): { cron?: string; dayMatch?: DayMatch } {
   if (cronText === undefined) return {};
   const fields = fieldsOf(cron ?? "");
@@ -49,8 +50,9 @@ export function showCron({ cron, cronText = cron }: StoredCron): { cron?: string
 }
 
 /**
- * The API's fields for a crontab expression. In crontab(5) either day field may match, unless one of them starts with `*`.
- * Quartz and Spring put seconds first, so a sixth field is refused instead of being read as Metronome's year.
+ * Converts a crontab expression to the API's fields. In crontab(5) either day field may match, unless one of them
+ * starts with `*`. Quartz and Spring put seconds first, so a sixth field is rejected instead of being read as
+ * Metronome's year.
  */
 export function fromCrontab(cron: string): Result<{ cron: string; dayMatch?: DayMatch }, string> {
   const fields = fieldsOf(cron);
@@ -62,7 +64,7 @@ export function fromCrontab(cron: string): Result<{ cron: string; dayMatch?: Day
   return read.ok ? ok({ cron, ...(isEither ? { dayMatch: "EITHER" } : {}) }) : read;
 }
 
-/** @param schedule as `readCron` returned it */
+/** @param schedule the result of `parseCron` */
 export function cronMatcher({ cron, cronText = "" }: StoredCron): CronMatcher {
   return compile(cron === undefined ? rewrite(cronText, "BOTH") : fieldsOf(cron));
 }
@@ -71,7 +73,7 @@ export function fieldsOf(text: string): readonly string[] {
   return text.trim().split(/\s+/);
 }
 
-/** @throws Error that says what is wrong with the expression */
+/** @throws Error if the expression is invalid */
 function rewrite(text: string, dayMatch: DayMatch): readonly string[] {
   const given = fieldsOf(text);
   if (given.length === 1 && text.trim().startsWith("@")) return given;
@@ -87,7 +89,10 @@ function rewrite(text: string, dayMatch: DayMatch): readonly string[] {
   return needsPlus ? fields.with(WEEKDAY_FIELD, `+${fields[WEEKDAY_FIELD]}`) : fields;
 }
 
-/** croner knows neither `5/20` nor `/20`. Steps that Metronome ran at other times than they say are refused. */
+/**
+ * Rewrites `5/20` and `/20`, which croner does not support. Rejects steps that Metronome evaluates differently from
+ * their usual meaning.
+ */
 function rewriteItem(item: string, field: number): string {
   const [, start, step] = /^(\d*)\/(\d+)$/.exec(item) ?? [];
   if (start === undefined) return field === WEEKDAY_FIELD ? splitAtSunday(item) : item;
@@ -116,12 +121,12 @@ function matchesEitherDay([, , day = "*", , weekday = "*"]: readonly string[]): 
   return !isAny(day) && !isAny(weekday) && !weekday.startsWith("+");
 }
 
-/** Such as February 30. */
+/** Whether the date never occurs, such as February 30. */
 function isImpossibleDate([, , day = "", month = "*"]: readonly string[]): boolean {
   return month !== "*" && /3[01]/.test(day) && compile(["0", "0", day, month, "*"])(0) === undefined;
 }
 
-/** Five fields of croner cannot express it. */
+/** Whether the expression needs more than croner's five fields. */
 function isExtended([, , day = "", , , year]: readonly string[]): boolean {
   return year !== undefined || BEFORE_LAST_DAY.test(day);
 }

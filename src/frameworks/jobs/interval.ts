@@ -1,17 +1,17 @@
-// ISO 8601's repeating intervals, `R5/2026-12-24T18:00:00Z/PT1H`: how often, from when, and how far apart.
+// ISO 8601 repeating intervals, such as `R5/2026-12-24T18:00:00Z/PT1H`: repetitions, start and period.
 import type { TimeZone } from "./time-zone.ts";
 
 export interface Interval {
-  /** Infinity for `R`. */
+  /** Infinity for `R` without a count. */
   readonly times: number;
-  /** As if it were UTC; undefined for an empty start. */
+  /** The local start time, as if it were UTC. Undefined if the start is empty. */
   readonly start: number | undefined;
-  /** Milliseconds east of UTC; undefined: `start` is what the clocks of the schedule's time zone show. */
+  /** Milliseconds east of UTC. If undefined, `start` is in the schedule's time zone. */
   readonly offset: number | undefined;
   readonly period: Period;
 }
 
-/** Months and days follow the calendar, the rest is exact. */
+/** Months and days are calendar units; `ms` is an exact duration. */
 interface Period {
   readonly months: number;
   readonly days: number;
@@ -25,10 +25,10 @@ const PERIOD =
 const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;
-/** More times than any schedule has until the end of all calendars: one a millisecond. */
+/** An upper bound on occurrences: one per millisecond over the whole range of Date. */
 const TIMES_MAX = 8.64e15;
 
-/** Undefined if it is none, or would never come to an end within one moment. */
+/** Returns undefined if the text is invalid or the period is zero. */
 export function readInterval(text: string): Interval | undefined {
   const [, times = "", start = "", length = ""] = PARTS.exec(text.trim()) ?? [];
   const period = readPeriod(length);
@@ -51,7 +51,7 @@ function offsetOf(zone: string): number {
   return (zone.startsWith("-") ? -1 : 1) * (Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS);
 }
 
-/** `PT15M`, `P1Y2M3DT4H5M6S`; undefined if it is none. */
+/** Parses a duration such as `PT15M` or `P1Y2M3DT4H5M6S`. Returns undefined if it is invalid. */
 export function readPeriod(text: string): Period | undefined {
   const match = PERIOD.exec(text.trim());
   if (match === null) return undefined;
@@ -62,20 +62,23 @@ export function readPeriod(text: string): Period | undefined {
   return { months: years * 12 + months, days: weeks * 7 + days, ms };
 }
 
-/** About: a month has 30 days here. @param text that `readPeriod` takes */
+/**
+ * Returns the approximate length, counting a month as 30 days.
+ * @param text a duration that `parsePeriod` accepts
+ */
 export function periodMs(text: string): number {
   const { months, days, ms } = readPeriod(text) ?? { months: 0, days: 0, ms: 0 };
   return (months * 30 + days) * DAY_MS + ms;
 }
 
-/** Whether a start says where on earth it is meant. */
+/** Whether the start time has a UTC offset. */
 export function hasOffset(start: string): boolean {
   return /(Z|[+-]\d\d(:?\d\d)?)$/.test(start.replace(/^.*T/, ""));
 }
 
 type Seven = [number, number, number, number, number, number, number];
 
-/** The first of its times after that moment. */
+/** Returns the interval's first occurrence after `afterMs`. */
 export function nextOfInterval(interval: Interval, zone: TimeZone, afterMs: number): number | undefined {
   let [low, high] = [0, 1];
   while (timeOf(interval, zone, high - 1) <= afterMs) {
@@ -91,7 +94,9 @@ export function nextOfInterval(interval: Interval, zone: TimeZone, afterMs: numb
   return low < interval.times && !Number.isNaN(at) ? at : undefined;
 }
 
-/** Each is counted from the start, so that the 31st comes back after a shorter month. */
+/**
+ * Computes each occurrence from the start, so that a schedule on the 31st returns to the 31st after a shorter month.
+ */
 function timeOf({ start = 0, offset, period }: Interval, zone: TimeZone, index: number): number {
   const shown = later(start, period, index);
   return (offset === undefined ? zone.firstTimeOf(shown) : shown - offset) + period.ms * index;

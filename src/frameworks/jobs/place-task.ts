@@ -1,5 +1,5 @@
-// An offer and a task of a run: the operation that launches it there, if it fits. What a task is made of is the same as for
-// services; a job is read as an app for that.
+// Builds the LAUNCH operation for a run's task if it fits an offer. The run spec is converted to an app definition, so
+// that jobs and services share the code that builds tasks.
 import type { TaskInfo } from "../../contract/types.ts";
 import type { AppDefinition, AppVolume, Container } from "../services/definitions/types.ts";
 import { killPolicyOf } from "../services/placement/app-task.ts";
@@ -16,11 +16,11 @@ import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { Work } from "./definitions/types.ts";
 
 const NS_PER_SECOND = 1_000_000_000n;
-/** Constraints of jobs look at the agent only. */
+/** Job constraints depend only on the agent, not on other instances. */
 const ALONE = { instances: [], except: "", since: "" };
 const NO_PORTS = { ports: [], hostPorts: [] };
 
-/** @param secret by its source */
+/** @param secret looks up a secret by its source */
 export function newTaskPlacement(secret: FindSecret): PlaceTask {
   const constraints = new Constraints();
   const apps = new WeakMap<Work, AppDefinition>();
@@ -49,7 +49,10 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
   };
 }
 
-/** What is kept for single instances of services, and disks and volumes of their own, are not for jobs. What is the role's comes first. */
+/**
+ * Jobs do not use reservations of service instances, special disks, or shared or revocable resources. They prefer the
+ * role's reserved resources to unreserved ones.
+ */
 const usable: Preference = (resource) => {
   const { disk, shared, revocable } = resource;
   if ((disk ?? shared ?? revocable ?? ownerOf(resource)) !== undefined) return undefined;
@@ -64,7 +67,7 @@ function taskOf(
 ): Omit<TaskInfo, "agent_id"> {
   const { taskId, jobId, work } = request;
   const { timeLimitSeconds, taskKillGracePeriodSeconds } = work;
-  // What the job says itself wins.
+  // The job's own variables take precedence.
   const variables = Object.entries({ ...variablesOf(request, host), ...work.env }).map(([name, value]) =>
     typeof value === "string"
       ? { name, value }
@@ -97,7 +100,7 @@ function variablesOf(request: TaskToPlace, host: string): Readonly<Record<string
   };
 }
 
-/** Every job gets them, since Chronos' API serves every job. Chronos counts attempts from 0. */
+/** Set for every job, because Chronos' API serves every job. Chronos counts attempts from 0. */
 function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>> {
   const { taskId, jobId, owner = "", attempt, work, scheduledAt, createdAt } = request;
   return {
@@ -112,12 +115,12 @@ function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>
   };
 }
 
-/** As Java prints a double. */
+/** Formats a number as Java formats a double. */
 function decimalText(amount: number): string {
   return Number.isInteger(amount) ? amount.toFixed(1) : String(amount);
 }
 
-/** As much of an app as tasks are made of. */
+/** Converts a run spec to the parts of an app definition that are needed to build a task. */
 function asApp(work: Work): AppDefinition {
   const { cmd, args, cpus, mem, disk, gpus, user, secrets, artifacts, networks, placement } = work;
   return {

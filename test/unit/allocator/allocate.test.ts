@@ -26,8 +26,8 @@ import { agent, at, cluster, cycle, framework, join, names, offers, res, role, s
 
 const small = "cpus:1;mem:64";
 
-describe("a cycle", () => {
-  it("offers nothing without agents, without frameworks and without anything free", () => {
+describe("an allocation cycle", () => {
+  it("makes no offers without agents, frameworks or free resources", () => {
     expect(offers(cluster([], ["*"]))).toEqual([]);
     expect(offers(cluster([small], []))).toEqual([]);
     const state = cluster([small], ["*"]);
@@ -35,26 +35,26 @@ describe("a cycle", () => {
     expect(offers(state)).toEqual([]);
   });
 
-  it("gives all that is free on an agent to one framework", () => {
+  it("offers all of an agent's free resources to one framework", () => {
     const state = cluster(["cpus:4;mem:64;ports:[1-9];zones:{a}"], ["*", "*"]);
     hold(state, framework(1), star, agent(0), res("cpus:1;ports:[3-4]"));
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:3; mem:64; ports:[1-2,5-9]; zones:{a}"]);
   });
 
-  it("changes nothing", () => {
+  it("does not modify the state", () => {
     const state = cluster([small, small], ["a", "b"]);
     const before = structuredClone(state);
     allocate(state, at(0));
     expect(state).toEqual(before);
   });
 
-  it("takes agents by the number at the end of their ids", () => {
+  it("visits agents in order of their numeric id suffix", () => {
     const state = cluster([], ["*"]);
     for (const number of [10, 2, 1]) addAgent(state, agent(number), res(small));
     expect(offers(state).map((line) => line.split(" ")[0])).toEqual(["c-S1", "c-S2", "c-S10"]);
   });
 
-  it("begins after the agent that was last given, so that a bound hides none", () => {
+  it("starts after the last allocated agent, so the offer limit starves no agent", () => {
     const state = cluster([small, small, small], ["*"]);
     const given = [1, 2, 3, 4].map(() => {
       const [offer] = cycle(state, 0, 1);
@@ -64,11 +64,11 @@ describe("a cycle", () => {
     expect(given).toEqual([agent(0), agent(1), agent(2), agent(0)]);
   });
 
-  it("makes at most as many offers as it is told", () => {
+  it("makes at most offersMax offers", () => {
     expect(offers(cluster([small, small, small], ["*"]), 0, 2)).toHaveLength(2);
   });
 
-  it("offers by default only what has 0.01 CPUs or 32 MB", () => {
+  it("requires 0.01 CPUs or 32 MB for an offer by default", () => {
     const state = cluster(["cpus:0.009;mem:31.999;disk:100", "cpus:0.01", "mem:32", "disk:5"], ["*"]);
     expect(offers(state)).toEqual(["c-S1 c-0001 *: cpus:0.01", "c-S2 c-0001 *: mem:32"]);
     expect(allocate(state, at(0), { minimum: [{ disk: 5_000 }] }).map((a) => a.agentId)).toEqual([
@@ -79,7 +79,7 @@ describe("a cycle", () => {
     expect(allocate(state, at(0), { minimum: [] })).toHaveLength(4);
   });
 
-  it("passes over agents that are not active", () => {
+  it("skips inactive agents", () => {
     const state = cluster([small, small], ["*"]);
     setAgentActive(state, agent(0), false);
     expect(offers(state)).toEqual(["c-S1 c-0001 *: cpus:1; mem:64"]);
@@ -89,14 +89,14 @@ describe("a cycle", () => {
 });
 
 describe("fairness", () => {
-  it("prefers the role with the least share, then the framework with the least share in it", () => {
+  it("prefers the role with the lowest share, then its framework with the lowest share", () => {
     const state = cluster(["cpus:8;mem:64", small], ["a", "a", "b"]);
     hold(state, framework(1), role("a"), agent(0), res("cpus:2"));
     hold(state, framework(3), role("b"), agent(0), res("cpus:3"));
     expect(offers(state, 0, 1)).toEqual(["c-S0 c-0002 a: cpus:3; mem:64"]);
   });
 
-  it("takes shares as they become within the cycle", () => {
+  it("updates shares during the cycle", () => {
     const state = cluster(
       Array.from({ length: 6 }, () => small),
       ["a", "a", "b"],
@@ -115,7 +115,7 @@ describe("fairness", () => {
     expect(given.filter((name) => name === "b")).toHaveLength(6);
   });
 
-  it("tells shares apart that differ by a thousandth in a billion", () => {
+  it("distinguishes shares that differ by a thousandth in a billion", () => {
     const state = cluster(["cpus:900000000;mem:900000000"], ["a", "b"]);
     addAgent(state, agent(1), res("cpus:100000000;mem:100000000"));
     hold(state, framework(1), role("a"), agent(0), res("cpus:333333333.334"));
@@ -125,7 +125,7 @@ describe("fairness", () => {
     expect(offers(state, 0, 1)[0]).toContain("c-0001 a");
   });
 
-  it("lets equals take turns, whether they keep what they are given or not", () => {
+  it("alternates between equal shares, whether offers are accepted or declined", () => {
     const state = cluster([small], ["*", "*", "*"]);
     const given = [1, 2, 3, 4, 5].map(() => {
       const [offer] = cycle(state);
@@ -135,7 +135,7 @@ describe("fairness", () => {
     expect(given).toEqual([1, 2, 3, 1, 2].map(framework));
   });
 
-  it("gives a newcomer its turn, not all the turns that others had before", () => {
+  it("does not let a new framework win every tie until it has caught up", () => {
     const state = cluster([small], ["*", "a"]);
     const turn = () => {
       const [offer] = cycle(state);
@@ -156,7 +156,7 @@ describe("fairness", () => {
     }
   });
 
-  it("counts what is offered and used, of inactive frameworks too", () => {
+  it("counts offered and used resources, including those of inactive frameworks", () => {
     const state = cluster(["cpus:4;mem:400", small], ["a", "a", "b"]);
     hold(state, framework(1), role("a"), agent(0), res("cpus:4;mem:400"));
     setFrameworkActive(state, framework(1), false);
@@ -164,7 +164,7 @@ describe("fairness", () => {
     expect(dominantShare(state, { role: role("a") })).toMatchObject({ resource: "mem", numerator: 400_000n });
   });
 
-  it("counts the totals of agents that are not active", () => {
+  it("includes inactive agents in the cluster totals", () => {
     const state = cluster(["disk:9", "cpus:9", small], ["a", "b"]);
     hold(state, framework(1), role("a"), agent(0), res("disk:1"));
     hold(state, framework(2), role("b"), agent(1), res("cpus:9"));
@@ -176,7 +176,7 @@ describe("fairness", () => {
     expect(offers(state)).toEqual(["c-S2 c-0001 a: cpus:1; mem:64"]);
   });
 
-  it("takes no share of what no agent has any more", () => {
+  it("ignores resources that no agent has any more", () => {
     const state = cluster(["disk:9", small], ["a", "b"]);
     hold(state, framework(1), role("a"), agent(0), res("disk:9"));
     expect(offers(state)).toEqual(["c-S1 c-0002 b: cpus:1; mem:64"]);
@@ -191,7 +191,7 @@ describe("fairness", () => {
 });
 
 describe("suppress and revive", () => {
-  it("stops the offers of one role and lets them come again", () => {
+  it("stops and resumes offers for one role", () => {
     const state = cluster([small], ["a b"]);
     suppress(state, framework(1), names("a"));
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
@@ -201,13 +201,13 @@ describe("suppress and revive", () => {
     expect(offers(state)).toEqual(["c-S0 c-0001 a: cpus:1; mem:64"]);
   });
 
-  it("begins as the framework says when it subscribes", () => {
+  it("applies the suppressed roles given at subscription", () => {
     const state = cluster([small], []);
     join(state, 1, "a b", { suppressed: "a" });
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
   });
 
-  it("ends the filters of the revived roles only, suppressed or not", () => {
+  it("clears only the filters of the revived roles, suppressed or not", () => {
     const state = cluster([small], ["a b"]);
     for (const name of names("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
     revive(state, framework(1), names("b"));
@@ -216,8 +216,8 @@ describe("suppress and revive", () => {
   });
 });
 
-describe("filters", () => {
-  it("keep subsets of the refused resources from that framework, role and agent", () => {
+describe("offer filters", () => {
+  it("block subsets of the declined resources for that framework, role and agent", () => {
     const state = cluster(["cpus:2;mem:64", small], ["a b", "a"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:2;mem:64"), at(1));
     suppress(state, framework(1), names("b"));
@@ -229,7 +229,7 @@ describe("filters", () => {
     expect(offers(state)[0]).toContain("c-S0 c-0001 b");
   });
 
-  it("do not keep more than what was refused, of any resource", () => {
+  it("do not block an offer that has more of any resource", () => {
     const state = cluster(["cpus:2;mem:64;ports:[1-10]"], ["*"]);
     hold(state, framework(1), star, agent(0), res("ports:[1-5]"));
     addFilter(state, framework(1), star, agent(0), res("cpus:2;mem:64;ports:[6-10]"), at(1));
@@ -239,7 +239,7 @@ describe("filters", () => {
     checkAllocator(state);
   });
 
-  it("of several, each keeps what it covers", () => {
+  it("apply independently of each other", () => {
     const state = cluster(["cpus:2;mem:64"], ["*"]);
     addFilter(state, framework(1), star, agent(0), res("cpus:2"), at(9));
     expect(offers(state)).toHaveLength(1);
@@ -252,7 +252,7 @@ describe("filters", () => {
     expect(offers(state)).toEqual(["c-S0 c-0001 *: cpus:2"]);
   });
 
-  it("last as long as the longest that covers the offer, in whatever order they came", () => {
+  it("block until the longest covering filter expires, regardless of insertion order", () => {
     for (const [first, second] of [
       [5, 9],
       [9, 5],
@@ -267,7 +267,7 @@ describe("filters", () => {
     }
   });
 
-  it("are kept for a smaller offer when a larger one is refused for less long", () => {
+  it("keep a longer filter for a smaller offer when a larger offer is declined briefly", () => {
     const state = cluster(["cpus:2"], ["*"]);
     addFilter(state, framework(1), star, agent(0), res("cpus:1"), at(9));
     addFilter(state, framework(1), star, agent(0), res("cpus:2"), at(5));
@@ -277,7 +277,7 @@ describe("filters", () => {
     expect(offers(state)).toEqual([]);
   });
 
-  it("end at their time, told or not", () => {
+  it("expire on time, with or without expireFilters", () => {
     const state = cluster([small, small], ["*"]);
     addFilter(state, framework(1), star, agent(0), res(small), at(20));
     addFilter(state, framework(1), star, agent(1), res(small), at(10));
@@ -294,13 +294,13 @@ describe("filters", () => {
     expect(offers(state, 0)).toHaveLength(2);
   });
 
-  it("that end when they begin keep nothing (refuse_seconds 0)", () => {
+  it("block nothing with refuse_seconds 0", () => {
     const state = cluster([small], ["*"]);
     addFilter(state, framework(1), star, agent(0), res(small), at(7));
     expect(offers(state, 7)).toHaveLength(1);
   });
 
-  it("are cleared role by role, or all", () => {
+  it("can be cleared for one role or all roles", () => {
     const state = cluster([small], ["a b"]);
     for (const name of names("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
     clearFilters(state, framework(1), role("a"));
@@ -310,13 +310,13 @@ describe("filters", () => {
     checkAllocator(state);
   });
 
-  it("are passed over for a role that the framework is not in", () => {
+  it("are ignored for a role that the framework is not in", () => {
     const state = cluster([small], ["a"]);
     addFilter(state, framework(1), role("b"), agent(0), res(small), at(9));
     expect(nextFilterExpiry(state)).toBe(null);
   });
 
-  it("are bounded in number: the one that ends first goes", () => {
+  it("evict the earliest-expiring filter at the limit", () => {
     const state = cluster(["cpus:100"], ["*"]);
     for (let n = 1; n <= 17; n++) {
       addFilter(state, framework(1), star, agent(0), res(`cpus:${n}`), at(1_000 - n));
@@ -326,7 +326,7 @@ describe("filters", () => {
     checkAllocator(state);
   });
 
-  it("leave nothing behind when a framework declines and revives for ever", () => {
+  it("do not leak when a framework repeatedly declines and revives", () => {
     const state = cluster([small], ["*", "*"]);
     addFilter(state, framework(2), star, agent(0), res(small), at(1));
     for (let n = 0; n < 1_000; n++) {
@@ -339,15 +339,15 @@ describe("filters", () => {
   });
 });
 
-describe("GPUs", () => {
-  it("keep the whole agent for frameworks that know them", () => {
+describe("GPU and remote agents", () => {
+  it("offers a GPU agent only to frameworks with GPU_RESOURCES", () => {
     const state = cluster(["cpus:1;gpus:1", small], ["*"]);
     expect(offers(state)).toEqual(["c-S1 c-0001 *: cpus:1; mem:64"]);
     join(state, 2, "*", { gpu: true });
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:1; gpus:1", "c-S1 c-0001 *: cpus:1; mem:64"]);
   });
 
-  it("in another region are for frameworks that are aware of regions, whatever filters others have", () => {
+  it("offers a remote agent only to region-aware frameworks, regardless of others' filters", () => {
     const state = cluster([small, small], ["*"]);
     addFilter(state, framework(1), star, agent(0), res(small), at(9));
     setAgentRemote(state, agent(0), true);
@@ -359,7 +359,7 @@ describe("GPUs", () => {
     checkAllocator(state);
   });
 
-  it("in another region with GPUs are for frameworks that are capable of both", () => {
+  it("offers a remote GPU agent only to frameworks with both capabilities", () => {
     const state = cluster(["cpus:1;gpus:1"], []);
     setAgentRemote(state, agent(0), true);
     join(state, 1, "*", { gpu: true });
@@ -370,7 +370,7 @@ describe("GPUs", () => {
     checkAllocator(state);
   });
 
-  it("are withheld from those who refused, while others who may not have them do not count", () => {
+  it("applies the filters of eligible frameworks and does not count ineligible ones", () => {
     const state = cluster(["cpus:1;gpus:1"], ["*", "*"]);
     addFilter(state, framework(1), star, agent(0), res("cpus:1;gpus:1"), at(9));
     checkAllocator(state);
@@ -386,7 +386,7 @@ describe("GPUs", () => {
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:1"]);
   });
 
-  it("may appear on an agent that is wholly in use", () => {
+  it("handles GPUs being added to a fully allocated agent", () => {
     const state = cluster([small], ["*", "*"]);
     addFilter(state, framework(1), star, agent(0), res("cpus:1;mem:64;gpus:1"), at(9));
     hold(state, framework(2), star, agent(0), res("cpus:1;mem:64;gpus:1"));
@@ -394,7 +394,7 @@ describe("GPUs", () => {
     checkAllocator(state);
   });
 
-  it("keep it when the GPUs themselves are in use", () => {
+  it("still requires the capability while the GPUs are in use", () => {
     const state = cluster(["cpus:1;gpus:1"], ["*"]);
     join(state, 2, "*", { gpu: true });
     hold(state, framework(2), star, agent(0), res("gpus:1"));
@@ -403,8 +403,8 @@ describe("GPUs", () => {
   });
 });
 
-describe("the ids of frameworks", () => {
-  it("break ties by their number", () => {
+describe("framework ids", () => {
+  it("break ties by numeric suffix", () => {
     const state = cluster([small, small], []);
     for (const number of [10_000, 9_999]) join(state, number, "*");
     expect(allocate(state, at(0)).map((offer) => offer.frameworkId)).toEqual([

@@ -1,4 +1,4 @@
-// Random small resources whose names always have the same kind, so that any two may be added.
+// Generates small random resources. Each name always has the same kind, so any two values can be added.
 
 import { makeResources, type ResourcePart, type Resources } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
@@ -17,7 +17,7 @@ const zones: fc.Arbitrary<ResourcePart> = fc
   .array(fc.constantFrom("a", "b", "c", "d", "é", "Z"), { maxLength: 6 })
   .map((items) => ({ name: "zones", value: { kind: "set", items } }));
 
-/** With up to 6 parts; with a meta now and then if wanted. */
+/** Generates up to six parts, each with one of the given metadata strings. */
 export function arbitraryResources(metas: readonly string[] = [""]): fc.Arbitrary<Resources> {
   const part = fc.oneof(scalar("cpus", 4_000), scalar("mem", 4_000), ports, zones);
   const withMeta = fc.tuple(part, fc.constantFrom(...metas)).map(([plain, meta]) => ({ ...plain, meta }));

@@ -29,7 +29,7 @@ const rack: Selector = { kind: "attribute", name: "rack" };
 const one = (predicate: Predicate, selector: Selector = rack): RoleConstraints => [[{ selector, predicate }]];
 const { matches } = new RegexCache();
 
-/** [predicate, text "r1", text "r2", no text, missing]: the table of Mesos' tests. */
+/** [predicate, text "r1", text "r2", non-text, missing], as in Mesos' tests. */
 const TABLE: readonly (readonly [Predicate, boolean, boolean, boolean, boolean])[] = [
   [{ kind: "exists" }, true, true, true, false],
   [{ kind: "not-exists" }, false, false, false, true],
@@ -55,7 +55,7 @@ describe("a constraint", () => {
     ]);
   });
 
-  it("looks at the first attribute of a name", () => {
+  it("uses the first attribute with a given name", () => {
     const twice: AgentFacts = {
       ...facts({}),
       attributes: [
@@ -67,7 +67,7 @@ describe("a constraint", () => {
     expect(satisfies(one({ kind: "text-equals", value: "r2" }), twice, matches)).toBe(false);
   });
 
-  it("asks for the hostname, and for region and zone of a fault domain that may be missing", () => {
+  it("selects the hostname, and the region and zone of an optional fault domain", () => {
     const inZone = facts({}, { region: "eu", zone: "eu-1" });
     expect(
       satisfies(one({ kind: "text-matches", regex: "node-.*" }, { kind: "hostname" }), inZone, matches),
@@ -84,14 +84,14 @@ describe("a constraint", () => {
     ).toBe(true);
   });
 
-  it("fails, negated or not, when its expression cannot be read", () => {
+  it("fails for an invalid regex, even when negated", () => {
     for (const kind of ["text-matches", "text-not-matches"] as const) {
       expect(satisfies(one({ kind, regex: "[a" }), facts({ rack: "a" }), matches)).toBe(false);
     }
   });
 });
 
-describe("groups of constraints", () => {
+describe("constraint groups", () => {
   const foo: AttributeConstraint = {
     selector: { kind: "attribute", name: "foo" },
     predicate: { kind: "exists" },
@@ -101,14 +101,14 @@ describe("groups of constraints", () => {
     predicate: { kind: "text-equals", value: "b" },
   };
 
-  it("hold together within a group, one of them is enough among groups", () => {
+  it("use AND within a group and OR between groups", () => {
     expect(satisfies([[foo, bar]], facts({ foo: "1" }), matches)).toBe(false);
     expect(satisfies([[foo, bar]], facts({ foo: "1", bar: "b" }), matches)).toBe(true);
     expect(satisfies([[foo], [bar]], facts({ bar: "b" }), matches)).toBe(true);
     expect(satisfies([[foo], [bar]], facts({}), matches)).toBe(false);
   });
 
-  it("say for each group which constraint failed first, and on what", () => {
+  it("report each group's first failing constraint and the agent's value", () => {
     expect(failuresOf([[foo, bar], [bar]], facts({ foo: "1", bar: "c" }), matches)).toEqual([
       { constraint: bar, value: { kind: "text", text: "c" } },
       { constraint: bar, value: { kind: "text", text: "c" } },
@@ -128,7 +128,7 @@ describe("a regular expression", () => {
     expect(matches("a.", "a\n")).toBe(false);
   });
 
-  /** Mesos' own examples, and its words. */
+  /** Examples and error messages from Mesos. */
   it.each([
     ["(a+){10}", null],
     ["192.168.(1[0-9]|3[4-7]|[1-9]|4[2-9]|[1-4][0-9]|5[3-8]|20[4-7]|53[0-5]).1", null],
@@ -149,7 +149,7 @@ describe("a regular expression", () => {
     expect(problemOfRegex(regex, DEFAULT_REGEX_LIMITS)).toBe(problem);
   });
 
-  it("is bounded by what the operator allows", () => {
+  it("is subject to the operator's size limits", () => {
     expect(problemOfRegex("(a+){50}", { memoryBytes: 1_000_000, programSize: 152 })).toBeNull();
     expect(problemOfRegex("abc", { memoryBytes: 100, programSize: 100 })).toContain("pattern too large");
     expect(problemOfRegex("a".repeat(513), { memoryBytes: 1e9, programSize: 1e9 })).toContain("too large");
@@ -166,11 +166,11 @@ describe("a regular expression", () => {
     );
   });
 
-  it("does not take more than linear time", () => {
+  it("matches in linear time", () => {
     expect(matches("(x+x+)+y", "x".repeat(50_000))).toBe(false);
   });
 
-  it("is kept compiled, within bounds", () => {
+  it("is compiled once and stored in a bounded cache", () => {
     const cache = new RegexCache();
     for (let number = 0; number < COMPILED_REGEXES_MAX + 10; number++) {
       expect(cache.matches(`a{${number}}`, "a".repeat(number))).toBe(true);
@@ -180,7 +180,7 @@ describe("a regular expression", () => {
   });
 });
 
-describe("remembered answers", () => {
+describe("the constraint cache", () => {
   const constraints = one({ kind: "text-equals", value: "r1" });
   const fleet = (size: number) => new Map(Array.from({ length: size }, (_, number) => [agent(number), true]));
   const inRacks = (count: number) => {
@@ -189,7 +189,7 @@ describe("remembered answers", () => {
   };
   const numberOf = (agentId: AgentId) => Number(/\d+$/.exec(agentId)?.[0]);
 
-  it("are worked out once for each pair of constraints and agent", () => {
+  it("evaluates each pair of constraints and agent once", () => {
     const cache = new ConstraintCache();
     const [agents, factsOf] = [fleet(200), inRacks(4)];
     for (let cycle = 0; cycle < 3; cycle++) {
@@ -205,7 +205,7 @@ describe("remembered answers", () => {
     expect(cache.evaluations).toBe(200);
   });
 
-  it("are worked out anew when the agent's facts or the constraints change, and only then", () => {
+  it("reevaluates only when the agent's properties or the constraints change", () => {
     const cache = new ConstraintCache();
     cache.begin(fleet(1), () => facts({ rack: "r1" }), [constraints]);
     expect(cache.excludes(constraints, cache.slotOf(agent(0), facts({ rack: "r1" })))).toBe(false);
@@ -217,7 +217,7 @@ describe("remembered answers", () => {
     expect(cache.evaluations).toBe(3);
   });
 
-  it("need no more memory than they may, and are right without any", () => {
+  it("stays within its memory limit and is correct with a limit of zero", () => {
     const all = Array.from({ length: 10 }, (_, at) => one({ kind: "text-equals", value: `r${at}` }));
     const [agents, factsOf] = [fleet(100), inRacks(10)];
     for (const bytesMax of [0, 128, 1_000]) {
@@ -235,7 +235,7 @@ describe("remembered answers", () => {
     }
   });
 
-  it("make room for constraints that are in use, and forget agents that are no more", () => {
+  it("evicts unused constraints and removed agents", () => {
     const cache = new ConstraintCache({ bytesMax: 64 });
     const others = one({ kind: "exists" });
     const factsOf = inRacks(1);
@@ -249,7 +249,7 @@ describe("remembered answers", () => {
     expect(cache.bytes).toBe(0);
   });
 
-  it("are worked out over several cycles when one would take too long; until then nobody gets the agent", () => {
+  it("spreads expensive evaluation over several cycles and excludes unevaluated agents", () => {
     const cache = new ConstraintCache({ workMax: 30 });
     const [agents, factsOf] = [fleet(100), inRacks(2)];
     const wanted = one({ kind: "text-not-equals", value: "r1" });

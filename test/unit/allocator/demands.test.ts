@@ -1,5 +1,5 @@
-// What frameworks ask for keeps agents from them: by examples, and against the reference over random histories with a
-// naive evaluation.
+// Framework requirements exclude agents. Tested with examples, and against the reference allocator with naive
+// evaluation over random histories.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -34,7 +34,7 @@ const asking = (constraints: RoleConstraints | null, minimum: Minimum | null = n
   minimum,
 });
 
-/** @param asked by `framework role` */
+/** @param requirements keyed by `framework role` */
 function options(
   asked: Readonly<Record<string, Requirements>>,
   racks: Readonly<Record<string, string>> = {},
@@ -62,7 +62,7 @@ const RACKS = { "c-S0": "r1", "c-S1": "r2", "c-S2": "r1" };
 const small = "cpus:1;mem:64";
 
 describe("offer constraints", () => {
-  it("keep an agent from the framework in that role only", () => {
+  it("exclude an agent only for that framework and role", () => {
     const state = cluster([small, small, small], ["a b", "b"]);
     const asked = { "c-0001 a": asking(inRack("r2")), "c-0001 b": asking(inRack("none")) };
     expect(offers(state, options(asked, RACKS))).toEqual([
@@ -72,7 +72,7 @@ describe("offer constraints", () => {
     ]);
   });
 
-  it("leave an agent with nobody when they exclude all, filters and missing GPUs considered", () => {
+  it("leave an agent unoffered if constraints, filters and the GPU capability exclude every framework", () => {
     const state = cluster([small, "cpus:1;gpus:1", small], []);
     join(state, 1, "a", { gpu: true });
     join(state, 2, "a");
@@ -85,7 +85,7 @@ describe("offer constraints", () => {
     });
   });
 
-  it("of those who may not have an agent in another region do not keep it from who may", () => {
+  it("of frameworks that are ineligible for a remote agent do not block eligible ones", () => {
     const state = cluster([small], ["a", "a"]);
     join(state, 3, "a", { regionAware: true });
     setAgentRemote(state, agent(0), true);
@@ -102,7 +102,7 @@ describe("offer constraints", () => {
     ]);
   });
 
-  it("cost nothing while nothing changes", () => {
+  it("are not reevaluated while nothing changes", () => {
     const state = cluster([small, small, small], ["a", "b"]);
     const cache = new ConstraintCache();
     const asked = { "c-0001 a": asking(inRack("r9")), "c-0002 b": asking(inRack("r8")) };
@@ -119,10 +119,10 @@ describe("offer constraints", () => {
   });
 });
 
-describe("a least amount of a framework's role", () => {
+describe("a role's minimum allocatable resources", () => {
   const asks = (minimum: Minimum) => ({ "c-0001 a": asking(null, minimum) });
 
-  it("keeps from it what holds none of the alternatives", () => {
+  it("exclude offers that contain none of the alternatives", () => {
     const state = cluster(["cpus:4;mem:8", "cpus:1;mem:64", "cpus:1;mem:8"], ["a"]);
     expect(offers(state, options(asks([{ cpus: 2_000 }, { mem: 64_000 }])))).toEqual([
       "c-S0 c-0001 a: cpus:4; mem:8",
@@ -131,7 +131,7 @@ describe("a least amount of a framework's role", () => {
     expect(offers(state, options(asks([{ cpus: 2_000, mem: 9_000 }])))).toEqual([]);
   });
 
-  it("counts instead of the cluster's, also when it is less or nothing", () => {
+  it("override the cluster-wide minimum, even when lower or empty", () => {
     const state = cluster(["disk:5", small], ["a", "b"]);
     expect(offers(state, options({}))).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
     expect(offers(state, options(asks([{ disk: 1_000 }])))).toEqual([
@@ -146,7 +146,7 @@ describe("a least amount of a framework's role", () => {
 });
 
 describe("explain", () => {
-  it("names the constraint, and the value that failed it", () => {
+  it("reports the failing constraint and the agent's value", () => {
     const state = cluster([small, small], ["a", "b"]);
     const more = options({ "c-0001 a": asking(inRack("r2")) }, RACKS);
     const [first, second] = explain(state, at(0), framework(1), [], more).agents;
@@ -170,7 +170,7 @@ describe("explain", () => {
     expect(second?.verdict.kind).toBe("offered");
   });
 
-  it("says by how much a minimum is missed, alternative by alternative", () => {
+  it("reports the shortfall for each alternative of a minimum", () => {
     const state = cluster([small], ["a", "b"]);
     const minimum = [{ cpus: 3_000, mem: 1_000 }, { disk: 5 }];
     const more = options({ "c-0001 a": asking(null, minimum) });
@@ -179,7 +179,7 @@ describe("explain", () => {
     });
   });
 
-  it("tells what the framework itself asks of an agent that nobody may have", () => {
+  it("reports the framework's own unmet requirements for an agent that is skipped for all", () => {
     const state = cluster([small], ["a"]);
     const excluded = options({ "c-0001 a": asking(inRack("r2")) });
     expect(explain(state, at(0), framework(1), [], excluded).agents[0]?.verdict).toMatchObject({
@@ -265,7 +265,7 @@ interface Wishes {
 const UNKNOWN: AgentFacts = { hostname: "", region: null, zone: null, attributes: [] };
 const CLUSTER_MINIMUM: Minimum = [{ cpus: 500 }];
 
-/** The meaning, once more and plainly; expressions by the language's own engine. */
+/** A naive implementation of the semantics, using JavaScript's regex engine. */
 function naive({ asked, facts }: Wishes, offer: Offer): boolean {
   const wanted = asked.get(`${offer.framework} ${offer.role}`);
   const least = wanted?.minimum ?? CLUSTER_MINIMUM;
@@ -293,8 +293,8 @@ function naiveHolds(one: RoleConstraints[number][number], known: AgentFacts): bo
   return same !== negative;
 }
 
-describe("over any history", () => {
-  it.each([0, 64, 1_000_000])("offers are the reference's with %i bytes to remember", (bytes) => {
+describe("over random histories", () => {
+  it.each([0, 64, 1_000_000])("offers match the reference with a cache of %i bytes", (bytes) => {
     fc.assert(
       fc.property(steps, (all) => {
         const [state, facts] = [createAllocatorState(), noFacts()];

@@ -19,7 +19,7 @@ import {
 import type { FrameworkId, RoleName } from "../../../src/kernel/ids.ts";
 import { agent, at, cluster, framework, res, role, star } from "./helpers.ts";
 
-/** Accepts one task of each offer and returns the rest, until no offer can hold a task any more. */
+/** Launches one task per offer and declines the rest, until no offer fits a task. */
 function runOneTaskPerOffer(
   state: AllocatorState,
   needs: ReadonlyMap<FrameworkId, Resources>,
@@ -51,7 +51,7 @@ describe("the example of the DRF paper: 9 CPUs and 18 GB, A needs <1 CPU, 4 GB>,
   const separate: readonly RoleName[] = [role("a"), role("b")];
   it.each([
     ["in one role", shared],
-    ["in a role each", separate],
+    ["in separate roles", separate],
   ])("gives A 3 tasks and B 2 tasks, %s", (_where, [roleA = star, roleB = star]) => {
     const state = cluster(["cpus:9;mem:18"], [roleA, roleB]);
     const tasks = runOneTaskPerOffer(state, needs);
@@ -64,14 +64,14 @@ describe("the example of the DRF paper: 9 CPUs and 18 GB, A needs <1 CPU, 4 GB>,
     expect(3n * a.numerator).toBe(2n * a.denominator);
   });
 
-  it("gives A more when A's role weighs three times as much", () => {
+  it("gives A more when its role has three times the weight", () => {
     const state = cluster(["cpus:9;mem:18"], ["a", "b"]);
     setWeight(state, role("a"), 3_000);
     const tasks = runOneTaskPerOffer(state, needs);
     expect([...tasks.values()]).toEqual([4, 1]);
   });
 
-  it("leaves only what neither can use", () => {
+  it("leaves only resources that neither can use", () => {
     const state = cluster(["cpus:9;mem:18"], ["*", "*"]);
     runOneTaskPerOffer(state, needs);
     const used = res("cpus:9;mem:14");

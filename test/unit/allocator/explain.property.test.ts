@@ -1,5 +1,5 @@
-// What `explain` says is held against what the allocator does: what would be offered is offered; and what keeps an agent from
-// a framework is all that does, for without it the allocator offers the agent, and with any one of it left it does not.
+// Checks `explain` against the allocator. Predicted offers must be made, and the reported obstacles must be exact: the
+// agent is offered once all of them are removed, and not while any one remains.
 
 import { expect, it } from "vitest";
 import {
@@ -34,7 +34,7 @@ type Refusal = Extract<AgentVerdict["verdict"], { kind: "refused" }>["reasons"][
 type Closed = Extract<AgentVerdict["verdict"], { kind: "closed" }>["reason"];
 type Obstacle = Refusal | { readonly role: null; readonly reason: Closed };
 
-/** One framework's own wishes, the same in all of its roles. */
+/** One framework's requirements, the same in all its roles. */
 interface Wishes {
   readonly rack: string | null;
   readonly cpus: number | null;
@@ -49,7 +49,7 @@ interface World {
   readonly whitelist: ReadonlySet<string> | null;
 }
 
-/** Odd agents are in rack b, and every third host may be off the list. */
+/** Odd-numbered agents are in rack b. Every third host may be missing from the allowlist. */
 const rackOf = (agentId: AgentId) => (Number(agentId.slice(3)) % 2 === 0 ? "a" : "b");
 
 function optionsOf({ wishes, minimum, whitelist }: World): AllocateOptions {
@@ -83,7 +83,7 @@ function isOffered(world: World, id: FrameworkId, agentId: AgentId): boolean {
   return made.some((each) => each.frameworkId === id && each.agentId === agentId);
 }
 
-/** Nobody else competes, and the framework in that role for this agent only; in all of its roles if none is given. */
+/** Removes all competition, so that the framework competes only for this agent in `role` (in all its roles if null). */
 function alone(world: World, id: FrameworkId, agentId: AgentId, role: RoleName | null): World {
   const state = structuredClone(world.state);
   for (const [other, { clients }] of state.frameworks) {
@@ -105,7 +105,7 @@ function refuseOthers(state: AllocatorState, id: FrameworkId, agentId: AgentId):
   }
 }
 
-/** The world without these. */
+/** Returns the world with these obstacles removed. */
 function worldWithout(
   world: World,
   id: FrameworkId,
@@ -181,7 +181,7 @@ function capable(world: World, id: FrameworkId, what: "gpu" | "regionAware"): Wo
   return world;
 }
 
-/** What is free there is neither reserved nor of a special kind any more. */
+/** Makes the agent's free resources plain and unreserved. */
 function openToAll(state: AllocatorState, agentId: AgentId): void {
   const { allocated, free } = state.agents.get(agentId) ?? { allocated: [], free: [] };
   const plain = free.map((resource) => [{ ...resource, meta: "" }]);
@@ -195,7 +195,7 @@ function change(state: AllocatorState, role: RoleName, what: "limits" | "guarant
   setQuota(state, role, { ...quota, [what]: rest });
 }
 
-/** Reasons that are the agent's, whoever asks. */
+/** Skip reasons that depend only on the agent. */
 const OF_AGENT: ReadonlySet<string> = new Set(["inactive", "not-whitelisted", "nothing-free"]);
 
 function obstaclesIn(verdict: AgentVerdict["verdict"]): readonly Obstacle[] {
@@ -206,13 +206,13 @@ function obstaclesIn(verdict: AgentVerdict["verdict"]): readonly Obstacle[] {
   return [...ofAgent.map((each) => ({ role: null, reason: each })), ...own];
 }
 
-/** Quotas count what is free and held everywhere: making room on an agent, or opening what is reserved, moves them too. */
+/** Quota is cluster-wide, so freeing or unreserving an agent's resources also changes the quota bounds. */
 function movesQuotas(obstacles: readonly Obstacle[], { state }: World): boolean {
   const moving = new Set(["inactive", "nothing-free", "not-for-it"]);
   return state.quotas.size > 0 && obstacles.some(({ reason }) => moving.has(reason.kind));
 }
 
-/** A shared volume that a task holds cannot be made another kind of thing meanwhile. */
+/** A shared volume cannot be converted while a task uses it. */
 function isSharedAndHeld({ state }: World, agentId: AgentId, obstacles: readonly Obstacle[]): boolean {
   const isHeld = state.agents.get(agentId)?.allocated.some(({ meta }) => meta.includes("shared"));
   return isHeld === true && obstacles.some(({ reason }) => reason.kind === "not-for-it");
@@ -234,7 +234,7 @@ const someWishes = fc.array(
 );
 const hosts = fc.constantFrom(null, null, new Set(["c-S0", "c-S1"]));
 
-/** Found by chance: what is left for a role is a shared volume that a task holds. */
+/** Regression case: the only resource left for a role is a shared volume in use. */
 const held: Step[] = [
   ...beginning,
   { kind: "resize", n: 4, total: 8 },
@@ -243,7 +243,7 @@ const held: Step[] = [
   { kind: "use", n: 0, part: 8, refuse: 0 },
   { kind: "agent" },
 ];
-/** What is left for a role is a shared volume that is larger than what its limit leaves, and given whole or not at all. */
+/** The only resource left for a role is an indivisible shared volume that exceeds its remaining limit. */
 const tooLarge: Step[] = [
   ...beginning,
   { kind: "agent" },
@@ -252,7 +252,7 @@ const tooLarge: Step[] = [
   { kind: "agent" },
 ];
 
-it("every reason is one, and all of them together are the whole reason", () => {
+it("reports exactly the obstacles that prevent an offer", () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(histories, someWishes, hosts, (steps, wished, whitelist) => {
@@ -278,7 +278,7 @@ it("every reason is one, and all of them together are the whole reason", () => {
       ],
     },
   );
-  // The histories come to every reason that there is.
+  // The histories must cover every kind of obstacle.
   expect([...seen].sort()).toEqual(
     [
       "constraint",
@@ -315,7 +315,9 @@ function checkAlone(world: World, id: FrameworkId, agentId: AgentId, seen: Set<s
   }
 }
 
-/** Others have turns too: who is outranked would be offered the agent if they were not, and reasons are whole as well. */
+/**
+ * With competitors: an outranked framework gets the offer once they are removed, and the obstacles are still complete.
+ */
 function checkInCrowd(crowd: World, id: FrameworkId, agentId: AgentId): void {
   const verdict = verdictOn(crowd, id, agentId);
   const said = `in the crowd ${id} ${agentId} ${JSON.stringify(verdict)}`;

@@ -1,4 +1,5 @@
-// Why a framework got an offer or not: by examples, and against cycles and the reference over random histories.
+// Explanations of offer decisions. Tested with examples, and against real cycles and the reference over random
+// histories.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -37,7 +38,7 @@ function verdicts(explanation: Explanation): Record<string, AgentVerdict["verdic
 }
 
 describe("an agent", () => {
-  it("is offered, or somebody else's turn came first", () => {
+  it("is reported as offered or outranked", () => {
     const state = cluster([small, small], ["a", "b"]);
     expect(verdicts(why(state, 1))).toEqual({
       "c-S0": { kind: "offered", parts: [{ role: "a", resources: res(small) }] },
@@ -45,7 +46,7 @@ describe("an agent", () => {
     });
   });
 
-  it("is refused by a filter: whose, of what, until when", () => {
+  it("is reported as filtered, with the filter's role, resources and expiry", () => {
     const state = cluster([small], ["a b", "c"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:2;mem:99"), LATER);
     addFilter(state, framework(1), role("b"), agent(0), res(small), LATER);
@@ -59,7 +60,7 @@ describe("an agent", () => {
     });
   });
 
-  it("is closed when all who compete refuse it, and the framework's own filters are told", () => {
+  it("is skipped when all contenders filter it, and the framework's own filters are listed", () => {
     const state = cluster([small], ["a", "b"]);
     for (const number of [1, 2]) {
       addFilter(state, framework(number), role(number === 1 ? "a" : "b"), agent(0), res(small), LATER);
@@ -71,7 +72,7 @@ describe("an agent", () => {
     });
   });
 
-  it("is closed when it is away, has nothing free, or too little", () => {
+  it("is skipped when it is inactive, full or below the minimum", () => {
     const state = cluster([small, small, "cpus:1;mem:10"], ["*", "*"]);
     setAgentActive(state, agent(0), false);
     hold(state, framework(2), star, agent(1), res(small));
@@ -83,7 +84,7 @@ describe("an agent", () => {
     expect(format(why(state, 1).agents[2]?.free ?? [])).toBe("cpus:0.005; mem:6");
   });
 
-  it("with GPUs is closed or refused to those without the capability", () => {
+  it("with GPUs is withheld from frameworks without the capability", () => {
     const state = cluster(["cpus:1;gpus:1"], ["*"]);
     expect(why(state, 1).agents[0]?.verdict).toMatchObject({ reason: { kind: "nobody-competes" } });
     join(state, 2, "*", { gpu: true });
@@ -93,7 +94,7 @@ describe("an agent", () => {
     });
   });
 
-  it("in another region is closed or refused to those that are not region-aware", () => {
+  it("in another region is withheld from frameworks that are not region-aware", () => {
     const state = cluster([small], ["*"]);
     setAgentRemote(state, agent(0), true);
     const factsOf = () => ({ hostname: "h", region: "us", zone: "us-1", attributes: [] });
@@ -105,13 +106,13 @@ describe("an agent", () => {
     expect(verdict()).toEqual({ kind: "refused", reasons: own });
   });
 
-  it("is left for the next cycle when this one is full", () => {
+  it("is deferred to the next cycle when this one reaches its offer limit", () => {
     const state = cluster([small, small], ["*"]);
     const { agents } = explain(state, at(0), framework(1), [], { offersMax: 1 });
     expect(agents.map(({ verdict }) => verdict.kind)).toEqual(["offered", "closed"]);
   });
 
-  it("lacks what a task needs, now or for ever", () => {
+  it("reports a task's shortfall against its free and total resources", () => {
     const state = cluster(["cpus:4;mem:64", "cpus:2;mem:512"], ["*", "*"]);
     hold(state, framework(2), star, agent(0), res("cpus:3"));
     const { agents } = why(state, 1, res("cpus:2;mem:128"));
@@ -124,7 +125,7 @@ describe("an agent", () => {
 });
 
 describe("a framework", () => {
-  it("does not compete where it has suppressed, left or is away, and no agent concerns it then", () => {
+  it("does not compete for any agent while suppressed, unsubscribed from the role or inactive", () => {
     const state = cluster([small], ["a b"]);
     suppress(state, framework(1), names("a"));
     hold(state, framework(1), role("b"), agent(0), res("cpus:0.1"));
@@ -146,7 +147,7 @@ describe("a framework", () => {
     });
   });
 
-  it("is told its place at every level, and the shares of those before it", () => {
+  it("gets its position at every level and the shares of the competitors ahead", () => {
     const state = cluster(["cpus:10;mem:1000"], ["eng/ads", "eng/ads", "eng/web", "sales"]);
     hold(state, framework(1), role("eng/ads"), agent(0), res("cpus:2"));
     hold(state, framework(3), role("eng/web"), agent(0), res("mem:100"));
@@ -173,7 +174,7 @@ function byAgentAndRole(a: { agentId: string; role: string }, b: { agentId: stri
   return compareText(`${a.agentId} ${a.role}`, `${b.agentId} ${b.role}`);
 }
 
-describe("over any history", () => {
+describe("over random histories", () => {
   const beginning = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
     (kind) => ({ kind }) as Step,
   );
@@ -181,7 +182,7 @@ describe("over any history", () => {
     .array(arbitraryStep, { minLength: 1, maxLength: 50 })
     .map((rest) => [...beginning, ...rest]);
 
-  it("what is offered is what a cycle gives, and who outranks is given it", () => {
+  it("reported offers match the cycle, and the outranking framework gets the agent", () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const [state, facts] = [createAllocatorState(), noFacts()];
@@ -217,7 +218,7 @@ describe("over any history", () => {
     );
   });
 
-  it("asking changes nothing", () => {
+  it("explain does not modify the state", () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const [state, facts] = [createAllocatorState(), noFacts()];

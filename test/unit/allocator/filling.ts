@@ -1,5 +1,5 @@
-// Progressive filling (Ghodsi et al. 2011, section 4.2): frameworks that run tasks of one size each take them one by one
-// out of the offers of an allocator that makes one offer a cycle, and refuse for ever an agent that holds no more.
+// Progressive filling (Ghodsi et al. 2011, section 4.2). The allocator makes one offer per cycle. Each framework has a
+// fixed task size, launches one task per offer, and permanently declines an agent on which no task fits.
 import {
   type Allocation,
   type AllocatorState,
@@ -14,7 +14,7 @@ import {
 } from "../../../src/allocator/index.ts";
 import { at, cluster, res, role } from "./helpers.ts";
 
-/** Whole amounts: of an agent, or of one task. */
+/** Integer quantities of an agent or a task. */
 export interface Amounts {
   readonly cpus: number;
   readonly mem: number;
@@ -22,7 +22,7 @@ export interface Amounts {
 
 export interface User {
   readonly demand: Amounts;
-  /** Thousandths. */
+  /** In thousandths. */
   readonly weight?: number;
 }
 
@@ -30,7 +30,7 @@ export interface Turn {
   readonly user: number;
   readonly agent: string;
   readonly took: boolean;
-  /** Tasks of each user before it. */
+  /** Each user's task count before this offer. */
   readonly before: readonly number[];
 }
 
@@ -42,7 +42,7 @@ export interface Filled {
 
 const NEVER = at(Number.MAX_SAFE_INTEGER);
 
-/** Each user is the only framework of a role; the tasks of each when nobody takes anything any more. */
+/** Runs until no offers remain and returns each user's task count. Each user is the only framework in its role. */
 export function fill(agents: readonly Amounts[], users: readonly User[]): Filled {
   const roles = users.map((_user, index) => `r${index}`);
   const state = cluster(agents.map(text), roles);
@@ -61,7 +61,7 @@ export function fill(agents: readonly Amounts[], users: readonly User[]): Filled
   }
 }
 
-/** Takes one task of the offer and returns the rest; or refuses it for good if it is too small. */
+/** Launches one task and declines the rest, or declines permanently if the task does not fit. */
 function answer(state: AllocatorState, offer: Allocation, task: Resources): boolean {
   const { frameworkId, role: inRole, agentId, resources } = offer;
   allocateTo(state, frameworkId, inRole, agentId, resources);
@@ -80,12 +80,12 @@ export function total(agents: readonly Amounts[]): Amounts {
   return agents.reduce((all, { cpus, mem }) => ({ cpus: all.cpus + cpus, mem: all.mem + mem }));
 }
 
-/** What one task takes of its dominant resource (section 4): a part of the whole, 0 to 1. */
+/** Returns the dominant share of one task (section 4), from 0 to 1. */
 export function taskShare({ cpus, mem }: Amounts, whole: Amounts): number {
   return Math.max(cpus / whole.cpus, mem / whole.mem);
 }
 
-/** How many tasks of one size so many of another would make room for; not rounded down. */
+/** Returns how many tasks of size `demand` fit into `count` tasks of size `taskSize`, without rounding. */
 export function worth(count: number, of: Amounts, demand: Amounts): number {
   const parts = [
     [of.cpus, demand.cpus],

@@ -1,4 +1,4 @@
-// Short ways to write resources and small clusters in the allocator's tests.
+// Shorthands for resources and small clusters in allocator tests.
 import {
   type Allocation,
   type AllocatorState,
@@ -26,7 +26,7 @@ export function res(text: string): Resources {
   return parsed.value;
 }
 
-/** Frameworks 1 and up, one for each entry: its roles, separated by spaces. */
+/** Creates one framework per entry, numbered from 1. Each entry lists its roles, separated by spaces. */
 export function cluster(agents: readonly string[], frameworks: readonly string[]): AllocatorState {
   const state = createAllocatorState();
   for (const [number, total] of agents.entries()) addAgent(state, agent(number), res(total));
@@ -51,13 +51,13 @@ export function names(roles: string): RoleName[] {
   return roles.split(" ").filter(Boolean).map(role);
 }
 
-/** What a cycle would offer, a line for each: `c-S0 c-0001 *: cpus:1`. */
+/** Returns the offers of a cycle without applying them, formatted as `c-S0 c-0001 *: cpus:1`. */
 export function offers(state: AllocatorState, now = 0, offersMax?: number): string[] {
   const options = offersMax === undefined ? {} : { offersMax };
   return allocate(state, at(now), options).map(show);
 }
 
-/** A cycle that is carried out. */
+/** Runs a cycle and applies its allocations. */
 export function cycle(state: AllocatorState, now = 0, offersMax?: number): readonly Allocation[] {
   const made = allocate(state, at(now), offersMax === undefined ? {} : { offersMax });
   for (const { frameworkId, role, agentId, resources } of made) {

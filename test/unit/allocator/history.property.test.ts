@@ -1,5 +1,5 @@
-// The allocator against the reference over random histories: the same offers after every step, and a state that is
-// consistent in itself; copied in the middle, or evolved as Immer's drafts, it is the same state.
+// Compares the allocator with the reference over random histories. After every step the offers match and the invariants
+// hold. A copied state, or one updated through Immer drafts, behaves the same.
 
 import { enableMapSet, produce } from "immer";
 import { describe, expect, it } from "vitest";
@@ -26,7 +26,7 @@ const histories = fc
   .map((steps) => [...beginning, ...steps]);
 
 const ROLES_WITH_QUOTA = [0, 1, 3, 4];
-/** Quotas at every level of the tree before anything is offered. */
+/** Sets quotas at every level of the role tree before the first offer. */
 const historiesWithQuotas = fc
   .tuple(
     fc.tuple(
@@ -42,7 +42,7 @@ const historiesWithQuotas = fc
   )
   .map(([quotas, steps]): Step[] => [...quotas, ...beginning, { kind: "framework" }, ...steps]);
 
-/** Two agents with shared volumes, and frameworks that take them in roles below each other. */
+/** Two agents with shared volumes, and frameworks in nested roles that support them. */
 const beginningShared: readonly Step[] = [
   ...["agent", "agent", "framework", "framework", "framework", "framework", "framework", "framework"].map(
     (kind) => ({ kind }) as Step,
@@ -86,7 +86,7 @@ function offersOf(state: AllocatorState, now: number, excluded: readonly string[
   return allocate(state, at(now), { minimum, fairShareExcluded: new Set(excluded) }).map(show);
 }
 
-/** Of cycles one after the other, each carried out, until there is nothing more to offer. */
+/** Runs and applies truncated cycles until nothing is left to offer. */
 function cutOffersOf(state: AllocatorState, now: number, offersMax: number): string[] {
   const all: string[] = [];
   for (;;) {
@@ -106,14 +106,14 @@ function expected(facts: Facts, now: number): string[] {
   );
 }
 
-describe("over any history", () => {
+describe("over random histories", () => {
   it.each([
     ["without quotas at first", histories, 300, []],
     ["with memory and GPUs excluded from fair shares", histories, 100, ["mem", "gpus"]],
     ["with quotas", historiesWithQuotas, 30, []],
     ["with shared volumes", historiesWithShared, 100, []],
   ])(
-    "the offers are the reference's and the state is consistent, after every step: %s",
+    "offers match the reference and the invariants hold after every step: %s",
     (_, all, numRuns, excluded) => {
       fc.assert(
         fc.property(all, (steps) => {
@@ -129,7 +129,7 @@ describe("over any history", () => {
     },
   );
 
-  it("a cycle cut into several gives the same offers, without quotas", () => {
+  it("truncated cycles produce the same offers as one full cycle, without quotas", () => {
     fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 3 }), (steps, offersMax) => {
         const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];
@@ -141,7 +141,7 @@ describe("over any history", () => {
     );
   });
 
-  it("a copy of the state has the same future", () => {
+  it("a copy of the state behaves like the original", () => {
     fc.assert(
       fc.property(histories, fc.nat({ max: 60 }), (steps, cut) => {
         const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];
@@ -158,7 +158,7 @@ describe("over any history", () => {
     );
   });
 
-  it("Immer's drafts come to the same state, and leave the one before as it was", () => {
+  it("Immer drafts produce the same state and leave the previous state unchanged", () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];

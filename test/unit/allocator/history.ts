@@ -1,4 +1,4 @@
-// Random histories, told to an allocator's state and to the reference's facts at once.
+// Generates random operation histories and applies them to both the allocator and the reference model.
 
 import {
   type AllocatorState,
@@ -43,11 +43,11 @@ import {
   unheld,
 } from "./reference.ts";
 
-/** In the order of their names. */
+/** Sorted by name. */
 export const ROLES = ["a", "a/x", "a/x/z", "a/y", "b"] as const;
 export const MINIMUM_CPUS_MILLIS = 500;
 
-/** The meta of what is reserved to the roles one after the other. */
+/** Returns the metadata for a stack of reservations. */
 function reservedTo(...stack: readonly string[]): string {
   return JSON.stringify({
     name: "",
@@ -106,7 +106,7 @@ const QUOTAS: readonly (ReferenceQuota | null)[] = [
 ];
 
 const small = fc.nat({ max: 5 });
-/** Stands for all roles of a framework. */
+/** The role index that means all of a framework's roles. */
 const ALL_ROLES = 5;
 const roles = fc.subarray([...ROLES]);
 
@@ -211,14 +211,14 @@ export const arbitraryStep: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** Time and the numbers given out, beside the facts. */
+/** The current time and the id counters. */
 export interface World {
   now: number;
   nextAgent: number;
   nextFramework: number;
 }
 
-/** Applies the step to both; a step that means nothing now is passed over. */
+/** Applies the step to the allocator and the model. A step that is not applicable is skipped. */
 export function apply(s: AllocatorState, facts: Facts, world: World, step: Step): void {
   const before = structuredClone(facts);
   applyToBoth(s, facts, world, step);
@@ -380,8 +380,8 @@ function applyToHeld(
 }
 
 /**
- * Who begins to compete has had at least as many turns as the least of those who compete already, at every level at
- * which nobody did. Roles of one step begin or end one after the other, in the order of their names.
+ * Raises the allocation count of a newly live client to the minimum among its live peers, and does the same for each
+ * newly live role. The roles of one step are processed in name order.
  */
 function catchUp(facts: Facts, before: Facts): void {
   for (const name of ROLES) {
@@ -407,7 +407,7 @@ function catchUpRole(facts: Facts, name: string, isLiveRole: (role: string) => b
   }
 }
 
-/** Turns are forgotten with the last trace of a framework in a role, and of a role and all below it. */
+/** Drops the allocation counts of clients and role subtrees that are no longer in use. */
 function forget(facts: Facts): void {
   for (const key of [...facts.turns.keys()]) {
     const [number, name] = key.includes(" ") ? key.split(" ") : [null, key.replace(/\/\.$/, "")];
@@ -423,7 +423,7 @@ function forget(facts: Facts): void {
   for (const name of ROLES) if (!hasBelow(facts, name)) copyTurns(facts, name, `${name}/.`);
 }
 
-/** Whether a role below is subscribed, held something in or given a weight. */
+/** Whether a descendant role is subscribed, has an allocation or is configured. */
 function hasBelow(facts: Facts, name: string): boolean {
   const named = [
     ...[...facts.frameworks.values()].flatMap((known) => known.roles),
@@ -433,7 +433,7 @@ function hasBelow(facts: Facts, name: string): boolean {
   return named.some((role) => role !== name && isWithin(name, role));
 }
 
-/** Roles with a weight of their own, a quota, or something reserved and free. */
+/** Returns the roles with a weight, a quota or an unallocated reservation. */
 function keptRoles(facts: Facts): string[] {
   const weighed = [...facts.weights].filter(([, millis]) => millis !== 1_000).map(([role]) => role);
   const reserved = ROLES.filter((role) =>
@@ -477,6 +477,6 @@ function pickKey(map: ReadonlyMap<number, unknown>, n: number): number | undefin
 
 function at1<T>(list: readonly T[], index: number): T {
   const item = list[index % list.length];
-  if (item === undefined) throw new Error("an empty list");
+  if (item === undefined) throw new Error("the list is empty");
   return item;
 }

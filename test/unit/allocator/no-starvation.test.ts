@@ -1,5 +1,5 @@
-// Where more wait than a cycle may offer to, nobody waits for more than ⌈L / B⌉ cycles, for L who compete and B
-// optimistic offers a cycle. The framework that hoards holds every agent for ever; all others wait from the beginning.
+// Starvation freedom: with L competing clients and B optimistic offers per cycle, no client waits more than ⌈L / B⌉
+// cycles. One framework hoards offers for every agent, and all others wait from the start.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -22,7 +22,7 @@ interface World {
   readonly offers: OutstandingOffer[];
 }
 
-/** The hoarder and so many others, each in a role of its own, and agents that the hoarder holds. */
+/** Creates the hoarder, which holds all agents, and `others` frameworks, each in its own role. */
 function hoarded(others: number, agents: number): World {
   const roles = Array.from({ length: others + 1 }, (_, n) => `r${n}`);
   const totals = Array.from({ length: agents }, () => "cpus:4;mem:64");
@@ -45,8 +45,8 @@ function take(world: World, made: readonly Allocation[], now: number): void {
   for (const allocation of made) world.offers.push({ ...allocation, madeAt: at(now) });
 }
 
-describe("when all but the hoarder have waited for the operator's time", () => {
-  it("each has been offered something within ⌈L / B⌉ cycles, if they keep their offers", () => {
+describe("when all frameworks except the hoarder have waited for the optimistic offer delay", () => {
+  it("each gets an offer within ⌈L / B⌉ cycles if they hold their offers", () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20 }),
@@ -69,7 +69,7 @@ describe("when all but the hoarder have waited for the operator's time", () => {
     );
   });
 
-  it("and so if those who are offered something decline it at once and wait again", () => {
+  it("each gets an offer within ⌈L / B⌉ cycles if they decline immediately and wait again", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 6 }), (others, offersMax) => {
         const world = hoarded(others, 2);
@@ -91,8 +91,8 @@ describe("when all but the hoarder have waited for the operator's time", () => {
   });
 });
 
-describe("cut cycles", () => {
-  it("end with the optimistic offers that a whole one makes", () => {
+describe("sliced cycles", () => {
+  it("end with the same optimistic offers as a full cycle", () => {
     const world = hoarded(5, 3);
     const whole = allocate(world.state, at(PATIENCE_MS), options(world, 100));
     const cut = new SlicedCycles().next(world.state, at(PATIENCE_MS), options(world, 100), 0);
@@ -101,8 +101,8 @@ describe("cut cycles", () => {
   });
 });
 
-describe("while no optimistic offers are made", () => {
-  it("nobody asks which offers are out", () => {
+describe("with optimistic offers disabled", () => {
+  it("the cycle does not read the outstanding offers", () => {
     const world = hoarded(5, 3);
     const outstanding = () => {
       throw new Error("asked");

@@ -1,4 +1,4 @@
-// Optimistic offers keep to what keeps other offers away, and are the same wherever a cycle is cut.
+// Optimistic offers respect the same restrictions as regular offers, and do not depend on slice boundaries.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -20,8 +20,8 @@ const NONE = new Map([
   ["mem", 0],
 ]);
 
-describe("a framework that has refused an agent", () => {
-  it("is not shown what is free there when it has waited, if nobody else may have that either", () => {
+describe("a framework that has declined an agent", () => {
+  it("gets no optimistic offer for its free resources after waiting, if no other framework can use them either", () => {
     const state = cluster(["cpus:4;mem:64"], ["a", "b"]);
     setQuota(state, role("b"), { guarantees: new Map(), limits: NONE });
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:4;mem:64"), at(1_000_000));
@@ -43,9 +43,9 @@ interface World {
 }
 
 interface Plan {
-  /** For each agent who holds it, if anybody does, and since when. */
+  /** For each agent: the framework that holds an offer for it, if any, and when the offer was made. */
   readonly agents: readonly { readonly holder: number | null; readonly madeAt: number }[];
-  /** For each framework its roles, since when it waits, and the agents that it has refused. */
+  /** For each framework: its roles, when it started waiting, and the agents that it has declined. */
   readonly frameworks: readonly {
     readonly roles: number;
     readonly since: number;
@@ -113,7 +113,7 @@ function carryOut({ state, offers }: World, made: readonly Allocation[], now: nu
 }
 
 describe("the slices of a cycle", () => {
-  it("show together what one whole cycle shows, and come to an end", () => {
+  it("terminate and make the same optimistic offers as one full cycle", () => {
     fc.assert(
       fc.property(plans, fc.integer({ min: 1, max: 60 }), fc.boolean(), (plan, workMax, isSetBack) => {
         const optionsOf = ({ offers }: World) => ({
@@ -130,7 +130,7 @@ describe("the slices of a cycle", () => {
         do {
           const options = { ...optionsOf(world), workMax };
           let made = cycles.next(world.state, at(NOW), options, all.length);
-          // Not carried out: it comes again.
+          // Do not apply this slice, so that it is repeated.
           if (isSetBack && slices % 3 === 1 && made.length > 0)
             made = cycles.next(world.state, at(NOW), options, all.length);
           carryOut(world, made, NOW);
@@ -144,7 +144,7 @@ describe("the slices of a cycle", () => {
     );
   });
 
-  it("ask no more than so many clients at once, however many have refused all", () => {
+  it("check a bounded number of clients each, however many have declined everything", () => {
     const refused = Array.from({ length: 50 }, (_, n) => n);
     const frameworks = Array.from({ length: 40 }, () => ({ roles: 2, since: 0, refused }));
     const agents = refused.map(() => ({ holder: 0, madeAt: 0 }));

@@ -1,4 +1,4 @@
-// Limits where resources of one name are of several kinds: all that counts for a role counts together.
+// A quota limit applies to the sum of all resources with the same name, whatever their metadata.
 import { expect, it } from "vitest";
 import {
   addAgent,
@@ -19,7 +19,7 @@ function withMeta(text: string, more: object): Resources {
   return res(text).map((resource) => ({ ...resource, meta }));
 }
 
-/** What a framework of `eng/ads` is offered of such an agent, with that limit. */
+/** Returns the offer to a framework in `eng/ads` for this agent total and limit. */
 function offered(total: Resources, limit: Readonly<Record<string, number>>, held: Resources = []): Resources {
   const state = createAllocatorState();
   addFramework(state, framework(0), {
@@ -41,13 +41,13 @@ function millisOf(resources: Resources, name: string): number {
   );
 }
 
-it("holds for two kinds of disk together", () => {
+it("applies a limit to the sum of two kinds of disk", () => {
   const other = withMeta("disk:10", { disk: { source: { type: "PATH", path: { root: "/mnt" } } } });
   const resources = offered(sum([res("cpus:1;disk:10"), other]), { disk: 12_000 });
   expect(millisOf(resources, "disk")).toBe(12_000);
 });
 
-it("keeps from a role what is reserved to the one above it, and counts for it as soon as it has it", () => {
+it("applies a role's limit to its parent's reservations, and charges them once allocated", () => {
   const reserved = withMeta("cpus:1", { reservations: [{ type: "DYNAMIC", role: "eng" }] });
   const total = sum([res("cpus:4;mem:100"), reserved]);
   expect(millisOf(offered(total, { cpus: 2_000 }, res("cpus:2")), "cpus")).toBe(0);

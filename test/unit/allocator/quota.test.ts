@@ -1,4 +1,4 @@
-// Quotas by examples; the reference covers random histories with them.
+// Quota examples. The property tests cover quota against the reference allocator.
 import { describe, expect, it } from "vitest";
 import {
   type AllocatorState,
@@ -35,26 +35,26 @@ function reserved(text: string, to: string): Resources {
 }
 
 describe("a limit", () => {
-  it("is never exceeded: an offer is cut to what it leaves", () => {
+  it("shrinks an offer to the remaining limit", () => {
     const state = cluster([four], ["a"]);
     quota(state, "a", "", "cpus:2.5");
     expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:2.5; mem:64"]);
   });
 
-  it("leaves the rest to others", () => {
+  it("leaves the remainder for other roles", () => {
     const state = cluster([four], ["a", "b"]);
     quota(state, "a", "", "cpus:3;mem:32");
     expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:32", "c-S0 c-0002 b: cpus:1; mem:32"]);
   });
 
-  it("of a role above holds for all below it together, and of one below for itself", () => {
+  it("applies to a parent's whole subtree, and a child's limit only to the child", () => {
     const state = cluster([four], ["a/x", "a/y"]);
     quota(state, "a", "", "cpus:3");
     quota(state, "a/x", "", "cpus:1;mem:10");
     expect(plainly(state)).toEqual(["c-S0 c-0001 a/x: cpus:1; mem:10", "c-S0 c-0002 a/y: cpus:2; mem:54"]);
   });
 
-  it("counts what is reserved for the role, held or not, and nothing twice", () => {
+  it("counts the role's reservations exactly once, allocated or not", () => {
     const state = cluster([], ["a"]);
     addAgent(state, agent(0), sum([res(four), reserved("cpus:2", "a")]));
     quota(state, "a", "", "cpus:3");
@@ -64,7 +64,7 @@ describe("a limit", () => {
     checkAllocator(state);
   });
 
-  it("of nothing keeps all unreserved scalars of that name away", () => {
+  it("of zero withholds all unreserved scalars of that name", () => {
     const state = cluster([four], ["a"]);
     quota(state, "a", "", "cpus:0;mem:0");
     setQuota(state, role("a"), {
@@ -94,14 +94,14 @@ describe("a limit", () => {
 });
 
 describe("a guarantee", () => {
-  it("comes before fair shares", () => {
+  it("takes precedence over fair sharing", () => {
     const state = cluster([four, four], ["a", "b"]);
     hold(state, framework(2), role("b"), agent(0), res("cpus:4;mem:64"));
     quota(state, "b", "cpus:8", "");
     expect(plainly(state)).toEqual(["c-S1 c-0002 b: cpus:4; mem:64"]);
   });
 
-  it("holds back what its role lacks when its frameworks do not take it", () => {
+  it("reserves headroom while the role's frameworks do not use it", () => {
     const state = cluster([four, four], ["a", "b"]);
     quota(state, "b", "cpus:5", "");
     for (const on of [0, 1])
@@ -109,7 +109,7 @@ describe("a guarantee", () => {
     expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:64", "c-S1 c-0001 a: mem:64"]);
   });
 
-  it("that is met holds nothing back", () => {
+  it("reserves no headroom once satisfied", () => {
     const state = cluster([four, four], ["a", "b"]);
     quota(state, "b", "cpus:4", "");
     hold(state, framework(2), role("b"), agent(0), res("cpus:4"));
@@ -117,7 +117,7 @@ describe("a guarantee", () => {
     expect(plainly(state)).toEqual(["c-S0 c-0001 a: mem:64", "c-S1 c-0001 a: cpus:4; mem:64"]);
   });
 
-  it("of roles below is part of that of the role above, not added to it", () => {
+  it("of a child role is part of its parent's guarantee, not added to it", () => {
     const state = cluster([four], ["b", "a/x"]);
     quota(state, "a", "cpus:3", "");
     quota(state, "a/x", "cpus:2", "");
@@ -125,7 +125,7 @@ describe("a guarantee", () => {
     expect(plainly(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
   });
 
-  it("is told by explain as the reason why others get nothing", () => {
+  it("is reported by explain as the reason why other roles get no offer", () => {
     const state = cluster(["cpus:4"], ["a", "b"]);
     quota(state, "b", "cpus:9", "");
     addFilter(state, framework(2), role("b"), agent(0), res("cpus:99"), at(99));
@@ -139,7 +139,7 @@ describe("a guarantee", () => {
     });
   });
 
-  it("and surplus of one agent are one offer", () => {
+  it("is combined with the surplus of the same agent into one offer", () => {
     const state = cluster([four], ["a"]);
     quota(state, "a", "cpus:1", "");
     expect(cycle(state)).toHaveLength(1);
@@ -147,7 +147,7 @@ describe("a guarantee", () => {
   });
 });
 
-it("a quota keeps its role known, and taking it away leaves nothing", () => {
+it("a quota keeps its role in the tree, and removing the quota removes the role", () => {
   const state = cluster([], []);
   quota(state, "a/x", "cpus:1", "cpus:2");
   checkAllocator(state);
@@ -156,7 +156,7 @@ it("a quota keeps its role known, and taking it away leaves nothing", () => {
   expect(state.quotas.size).toBe(0);
 });
 
-/** The offers, without saying what is reserved or otherwise special. */
+/** Returns the offers, formatted without resource metadata. */
 function plainly(state: AllocatorState, now = 0, offersMax?: number): string[] {
   return offers(state, now, offersMax).map((offer) =>
     offer.replace(/\(reservations: \[[^\]]*\]\)|\{REV\}|<SHARED>/g, ""),

@@ -1,5 +1,5 @@
-// An allocator that is obviously right: it keeps bare facts, works everything out from them each time, and compares
-// exact fractions. No indexes, no counts, no order kept.
+// A naive reference allocator. It stores only primary data, recomputes everything on each call, and compares exact
+// fractions. It has no indexes or cached order.
 import {
   add,
   contains,
@@ -20,7 +20,7 @@ interface Framework {
   suppressed: string[];
   gpu: boolean;
   regionAware: boolean;
-  /** Takes refined, revocable and shared resources. */
+  /** Supports refined, revocable and shared resources. */
   special: boolean;
   active: boolean;
 }
@@ -39,14 +39,14 @@ export interface Facts {
   quotas: Map<string, ReferenceQuota>;
   held: Held[];
   filters: (Held & { readonly until: number })[];
-  /** Turns taken, by role with all below it, by `role/.` for its own frameworks, and by `framework role`. */
+  /** Allocation counts, keyed by role (whole subtree), by `role/.` (own frameworks) and by `framework role`. */
   turns: Map<string, number>;
   lastGiven: number | null;
-  /** Names that do not count in shares. */
+  /** Resource names excluded from shares. */
   excluded: readonly string[];
 }
 
-/** Thousandths by name. */
+/** In thousandths by resource name. */
 export interface ReferenceQuota {
   readonly guarantees: Readonly<Record<string, number>>;
   readonly limits: Readonly<Record<string, number>>;
@@ -69,13 +69,13 @@ export function noFacts(): Facts {
   };
 }
 
-/** What nobody holds. */
+/** Returns the agent's unallocated resources. */
 export function unheld(facts: Facts, agent: number): Resources {
   const held = facts.held.filter((one) => one.agent === agent).map((one) => one.resources);
   return without(facts.agents.get(agent)?.total ?? NO_RESOURCES, held.reduce(add, NO_RESOURCES));
 }
 
-/** That, and beside it what is shared, held or not. */
+/** Returns the unallocated resources plus, if there are any, the shared resources in use. */
 export function free(facts: Facts, agent: number): Resources {
   const rest = unheld(facts, agent);
   const total = facts.agents.get(agent)?.total ?? NO_RESOURCES;
@@ -94,7 +94,7 @@ export function isLive(facts: Facts, framework: number, role: string): boolean {
   return known?.active === true && known.roles.includes(role) && !known.suppressed.includes(role);
 }
 
-/** `a/b/c`, `a/b`, `a`. */
+/** Returns the role and its ancestors: `a/b/c`, `a/b`, `a`. */
 export function line(role: string): string[] {
   const steps = role.split("/");
   return steps.map((_step, n) => steps.slice(0, steps.length - n).join("/"));
@@ -104,7 +104,7 @@ export function isWithin(path: string, role: string): boolean {
   return path.endsWith("/.") ? path === `${role}/.` : line(role).includes(path);
 }
 
-/** The live groups directly below: roles, and the own frameworks of the role itself if there are roles below it. */
+/** Returns the live child groups: child roles and, if there are any, the role's own frameworks. */
 export function groupsBelow(
   isLiveRole: (role: string) => boolean,
   roles: Iterable<string>,
@@ -128,7 +128,10 @@ export function liveFrameworks(facts: Facts, role: string): number[] {
   return [...facts.frameworks.keys()].filter((framework) => isLive(facts, framework, role));
 }
 
-/** The offers of one cycle; the facts stay as they are. @param wants what else frameworks ask for */
+/**
+ * Returns the offers of one cycle without modifying the model.
+ * @param wants an additional predicate for framework requirements
+ */
 export function referenceCycle(
   before: Facts,
   now: number,
@@ -163,7 +166,7 @@ export function giveTurn(facts: Facts, offer: Offer): void {
   facts.lastGiven = offer.agent;
 }
 
-/** @param held one of the facts */
+/** @param held an element of `model.held` */
 export function takeBack(facts: Facts, held: Held): void {
   facts.held = facts.held.filter((one) => one !== held);
 }
@@ -178,16 +181,16 @@ function agentsInTurn(facts: Facts): number[] {
   return [...sorted.filter((agent) => agent > last), ...sorted.filter((agent) => agent <= last)];
 }
 
-/** What is asked of each framework in turn. */
+/** The inputs for choosing the next offer on an agent. */
 interface Question {
   readonly agent: number;
   readonly now: number;
-  /** Thousandths of a CPU. */
+  /** In thousandths of a CPU. */
   readonly minimum: number;
-  /** Whether only what roles lack of their guarantees is given. */
+  /** Whether this is the stage that allocates only toward unsatisfied guarantees. */
   readonly guaranteed: boolean;
   readonly wants: (offer: Offer) => boolean;
-  /** Made in this cycle so far: what is shared is in one of an agent's at most. */
+  /** The offers of this cycle so far. A shared resource appears in at most one offer per agent. */
   readonly offers: readonly Offer[];
   readonly before: Facts;
 }
@@ -258,7 +261,7 @@ function read(meta: string): Meta {
   return meta === "" ? {} : (JSON.parse(meta) as Meta);
 }
 
-/** The role that the resource is reserved to; null if it is not. */
+/** Returns the role that the resource is reserved for, or null. */
 function reservedTo(meta: string): string | null {
   return read(meta).reservations?.at(-1)?.role ?? null;
 }
@@ -273,7 +276,7 @@ export function isFor(facts: Facts, framework: number, role: string, meta: strin
   );
 }
 
-/** Of the unreserved scalars as much as may be given to the role; nothing if no scalar is left of a part. */
+/** Shrinks the unreserved scalars to the role's quota. Returns nothing if that leaves no scalar. */
 function withinQuotas(
   start: Facts,
   agent: number,
@@ -286,7 +289,7 @@ function withinQuotas(
   const kept: Resource[] = [];
   for (const resource of possible) {
     const { name, meta, value } = resource;
-    // Those before it of the same name count as if they were given.
+    // Earlier resources with the same name count as allocated.
     const given = kept.filter((one) => one.name === name);
     const facts = { ...start, held: [...start.held, { framework: -1, role, agent, resources: given }] };
     if (value.kind !== "scalar" || read(meta).revocable !== undefined) {
@@ -329,10 +332,10 @@ function sum(resources: Resources): number {
   return resources.reduce((all, { value }) => all + (value.kind === "scalar" ? value.millis : 0), 0);
 }
 
-/** All amounts are multiples of it. */
+/** All quantities are multiples of this. */
 const STEP_MILLIS = 500;
 
-/** The most, up to `millis`, by which no more than the surplus is taken from what the guarantees of others need. */
+/** Returns the largest allocation, up to `millis`, that takes no more than `surplus` from other roles' headroom. */
 function largestGift(facts: Facts, role: string, name: string, millis: number, surplus: number): number {
   const needs = needed(facts, name, role, 0);
   const taken = (steps: number) => {
@@ -348,7 +351,7 @@ function largestGift(facts: Facts, role: string, name: string, millis: number, s
   return low * STEP_MILLIS;
 }
 
-/** What all guarantees together lack if the role had that much more. */
+/** Returns the required headroom if the role had `extra` more. */
 function needed(facts: Facts, name: string, role: string, more: number): number {
   const tops = new Set([...facts.quotas.keys()].map((each) => line(each).at(-1) ?? each));
   return [...tops].reduce((all, top) => all + neededBy(facts, top, name, role, more), 0);
@@ -379,7 +382,7 @@ function limitLeft(facts: Facts, role: string, name: string): number {
   return Math.min(...left);
 }
 
-/** Held by the role and those below, but for what is revocable, and what is reserved to them and held by nobody. */
+/** Returns the subtree's consumed quota: its non-revocable allocation plus its unallocated reservations. */
 export function consumption(facts: Facts, path: string, name: string): number {
   const held = countedOnce(facts.held.filter((one) => line(one.role).includes(path)));
   const reserved = [...facts.agents.keys()]
@@ -389,7 +392,7 @@ export function consumption(facts: Facts, path: string, name: string): number {
   return sum(counted);
 }
 
-/** What is shared counts once for an agent, however many hold it. */
+/** Counts a shared resource once per agent, regardless of the number of holders. */
 function countedOnce(held: readonly Held[]): Resource[] {
   const seen = new Set<string>();
   return held.flatMap(({ agent, resources }) =>

@@ -1,4 +1,4 @@
-// Resources that are not for everyone: reserved, revocable, shared.
+// Allocation of reserved, revocable and shared resources.
 import { describe, expect, it } from "vitest";
 import {
   type AllocatorState,
@@ -35,18 +35,18 @@ function withAgent(frameworks: readonly string[], ...total: readonly Resources[]
 const plain = res("cpus:1;mem:64");
 
 describe("reserved resources", () => {
-  it("go to their role with what is free to all; other roles get the rest", () => {
+  it("are offered to their role along with unreserved resources; other roles get only the unreserved ones", () => {
     const state = withAgent(["ads", "eng"], plain, reserved("cpus:2", "eng"));
     expect(plainly(state)).toEqual(["c-S0 c-0001 ads: cpus:1; mem:64", "c-S0 c-0002 eng: cpus:2"]);
     checkAllocator(state);
   });
 
-  it("may be used by the roles below, not by those above or beside", () => {
+  it("are offered to descendant roles, but not to ancestors or siblings", () => {
     expect(plainly(withAgent(["eng/ads/x"], reserved("cpus:2", "eng/ads")))).toHaveLength(1);
     expect(plainly(withAgent(["eng", "eng/web", "eng/adsx"], reserved("cpus:2", "eng/ads")))).toEqual([]);
   });
 
-  it("that are refined are kept from frameworks that know no refinement", () => {
+  it("require RESERVATION_REFINEMENT if they are refined", () => {
     const state = withAgent(["eng/ads"], reserved("cpus:2", "eng", "eng/ads"), plain);
     expect(plainly(state)).toEqual(["c-S0 c-0001 eng/ads: cpus:1; mem:64"]);
     updateFramework(state, framework(1), {
@@ -57,14 +57,14 @@ describe("reserved resources", () => {
     expect(plainly(state)).toEqual(["c-S0 c-0001 eng/ads: cpus:1; cpus:2; mem:64"]);
   });
 
-  it("are in the share of the role only when it has them", () => {
+  it("count toward the role's share only while allocated", () => {
     const state = withAgent(["a", "b"], reserved("cpus:8", "a"));
     addAgent(state, agent(1), plain);
     setFilter(state, 1, 0, "a", reserved("cpus:8", "a"));
     expect(plainly(state)).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
   });
 
-  it("keep a filter to what the role could be offered", () => {
+  it("are considered by a filter only if the role could be offered them", () => {
     const state = withAgent(["a"], plain, reserved("cpus:8", "b"));
     setFilter(state, 1, 0, "a", plain);
     expect(plainly(state)).toEqual([]);
@@ -73,7 +73,7 @@ describe("reserved resources", () => {
     checkAllocator(state);
   });
 
-  it("leave no trace of their role when the agent goes", () => {
+  it("leave no role entry behind when the agent is removed", () => {
     const state = withAgent([], reserved("cpus:2;mem:5", "eng/ads"));
     expect([...state.roles.keys()]).toEqual(["eng", "eng/ads"]);
     checkAllocator(state);
@@ -81,7 +81,7 @@ describe("reserved resources", () => {
     expect(state.roles.size).toBe(0);
   });
 
-  it("are told by explain when nothing else is free", () => {
+  it("are reported by explain when nothing else is free", () => {
     const state = withAgent(["a"], reserved("cpus:8", "b"));
     expect(explain(state, at(0), framework(1)).agents[0]?.verdict).toEqual({
       kind: "refused",
@@ -94,7 +94,7 @@ describe("revocable and shared resources", () => {
   it.each([
     ["revocable", { revocable: {} }],
     ["shared", { shared: {} }],
-  ])("of %s kind go only to frameworks that say that they take them", (kind, more) => {
+  ])("%s resources are offered only to frameworks with the capability", (kind, more) => {
     const state = withAgent(["*"], plain, withMeta("cpus:4", more));
     expect(plainly(state)).toEqual(["c-S0 c-0001 *: cpus:1; mem:64"]);
     const capabilities = { gpu: false, [kind]: true };
@@ -102,7 +102,7 @@ describe("revocable and shared resources", () => {
     expect(plainly(state)).toEqual(["c-S0 c-0001 *: cpus:1; cpus:4; mem:64"]);
   });
 
-  it("are counted while they are held", () => {
+  it("are counted while they are allocated", () => {
     const state = withAgent(["*"], withMeta("cpus:4", { revocable: {} }));
     hold(state, framework(1), role("*"), agent(0), withMeta("cpus:3", { revocable: {} }));
     checkAllocator(state);
@@ -111,15 +111,15 @@ describe("revocable and shared resources", () => {
   });
 });
 
-describe("what is left of an agent", () => {
-  it("is one offer with what the same role was given before", () => {
+describe("the remainder of an agent", () => {
+  it("is merged with the same role's earlier allocation into one offer", () => {
     const state = withAgent(["a", "b"], plain, reserved("cpus:2", "a"), reserved("cpus:3", "b"));
     const made = cycle(state);
     expect(made).toHaveLength(2);
     checkAllocator(state);
   });
 
-  it("is given in the same cycle, also when that has made as many offers as it may", () => {
+  it("is allocated in the same cycle, even after the offer limit is reached", () => {
     const state = withAgent(["a", "b"], plain, reserved("cpus:3", "b"));
     expect(plainly(state, 0, 1)).toEqual(["c-S0 c-0001 a: cpus:1; mem:64", "c-S0 c-0002 b: cpus:3"]);
   });
@@ -129,13 +129,13 @@ function setFilter(state: AllocatorState, number: number, on: number, name: stri
   addFilter(state, framework(number), role(name), agent(on), what, at(60_000));
 }
 
-it("a framework that joins later sees what is reserved for it", () => {
+it("a framework that subscribes later is offered its role's reservations", () => {
   const state = withAgent([], reserved("cpus:2", "eng"));
   join(state, 1, "eng");
   expect(plainly(state)).toEqual(["c-S0 c-0001 eng: cpus:2"]);
 });
 
-/** The offers, without saying what is reserved or otherwise special. */
+/** Returns the offers, formatted without resource metadata. */
 function plainly(state: AllocatorState, now = 0, offersMax?: number): string[] {
   return offers(state, now, offersMax).map((offer) =>
     offer.replace(/\(reservations: \[[^\]]*\]\)|\{REV\}|<SHARED>/g, ""),

@@ -4,14 +4,14 @@ import { fc } from "../../support/seeded.ts";
 import { arbitraryResources } from "./arbitrary.ts";
 import { res } from "./helpers.ts";
 
-describe("the text of --resources", () => {
-  it("is read with scalars, ranges and sets", () => {
+describe("the --resources syntax", () => {
+  it("parses scalars, ranges and sets", () => {
     expect(format(res("cpus:2;mem:4096;disk:8192;ports:[31000-32000, 22-22];zones:{a,b}"))).toBe(
       "cpus:2; disk:8192; mem:4096; ports:[22-22,31000-32000]; zones:{a,b}",
     );
   });
 
-  it("may have white space, empty parts and the same name twice", () => {
+  it("allows whitespace, empty parts and repeated names", () => {
     expect(format(res(" cpus : 1.5 ;; cpus:0.5; ports:[ 1 - 2 , 3 - 4 ]; "))).toBe("cpus:2; ports:[1-4]");
     expect(res("")).toEqual([]);
   });
@@ -30,17 +30,17 @@ describe("the text of --resources", () => {
     ["ports:[2-1]", "Resource 'ports': the range 2-1 ends before it begins"],
     ["ports:[1-2", "Resource 'ports': '[1-2' is not a number"],
     ["mem:1000000000.001", "Resource 'mem': '1000000000.001' exceeds 1000000000"],
-  ])("is refused: %s", (text, problem) => {
+  ])("rejects %s", (text, problem) => {
     expect(parse(text)).toEqual({ ok: false, error: problem });
   });
 
-  it("reserves what names a role, unless it is anybody's", () => {
+  it("reserves resources that name a role other than *", () => {
     expect(format(res("cpus(dev/eu):1; cpus:2; mem(*):64"))).toBe(
       "cpus:2; cpus(reservations: [(STATIC,dev/eu)]):1; mem:64",
     );
   });
 
-  it("is refused when it is longer than any machine's", () => {
+  it("rejects text above the length limit", () => {
     expect(parse("x".repeat(100_001)).ok).toBe(false);
   });
 
@@ -54,12 +54,12 @@ describe("the text of --resources", () => {
     ["1.0005", 1_001],
     ["1.9999", 2_000],
     ["1000000000", 1_000_000_000_000],
-  ])("gives scalars by their digits, rounded to 3 decimals: %s", (text, millis) => {
+  ])("parses scalars exactly and rounds to 3 decimals: %s", (text, millis) => {
     expect(parseMillis(text)).toEqual({ ok: true, value: millis });
     if (millis > 0) expect(scalarOf(res(`cpus:${text}`), "cpus")).toBe(millis);
   });
 
-  it("is what format writes, for any resources without meta", () => {
+  it("round-trips any resources without metadata", () => {
     fc.assert(
       fc.property(arbitraryResources(), (resources) => {
         expect(equal(res(format(resources)), resources)).toBe(true);
@@ -67,7 +67,7 @@ describe("the text of --resources", () => {
     );
   });
 
-  it("has scalars that come back the same", () => {
+  it("round-trips scalars", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 1_000_000_000_000 }), (millis) => {
         expect(parseMillis(formatMillis(millis))).toEqual({ ok: true, value: millis });

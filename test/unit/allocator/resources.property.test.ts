@@ -1,4 +1,5 @@
-// Resource arithmetic against a naive one: scalars as bigint, ranges and sets as sets of single things.
+// Compares resource arithmetic with a naive implementation that uses bigints for scalars and plain sets for ranges and
+// sets.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -54,14 +55,14 @@ function naiveContains(a: Naive, b: Naive): boolean {
   return scalars && [...b.things].every((thing) => a.things.has(thing));
 }
 
-/** The one canonical form: equal resources are deeply equal. */
+/** Checks the canonical form, in which equal resources are deeply equal. */
 function expectCanonical(resources: Resources): void {
   expect(makeResources(resources)).toEqual({ ok: true, value: resources });
 }
 
 const any = arbitraryResources(["", "", "reserved"]);
 
-describe("resource arithmetic equals the naive one", () => {
+describe("resource arithmetic matches the naive implementation", () => {
   it("add", () => {
     fc.assert(
       fc.property(any, any, (a, b) => {
@@ -114,7 +115,7 @@ describe("resource arithmetic equals the naive one", () => {
     );
   });
 
-  it("changes neither of its arguments", () => {
+  it("does not modify its arguments", () => {
     fc.assert(
       fc.property(any, any, (a, b) => {
         const before = structuredClone([a, b]);

@@ -41,22 +41,22 @@ describe("makeResources", () => {
     );
   });
 
-  it("keeps resources of different meta apart, and counts them together by name", () => {
+  it("keeps resources with different metadata separate, but sums them by name", () => {
     const two = made(scalar("cpus", 1_000), scalar("cpus", 500, "r"));
     expect(two).toHaveLength(2);
     expect(scalarOf(two, "cpus")).toBe(1_500);
     expect(contains(two, made(scalar("cpus", 1_500)))).toBe(false);
   });
 
-  it("merges ranges that overlap or touch", () => {
+  it("merges overlapping and adjacent ranges", () => {
     expect(format(made(ports([5, 6], [1, 2], [3, 3], [6, 9], [20, 20])))).toBe("ports:[1-3,5-9,20-20]");
   });
 
-  it("makes sets of items", () => {
+  it("sorts and deduplicates set items", () => {
     expect(format(made(zones("b", "a", "b")))).toBe("zones:{a,b}");
   });
 
-  it("leaves out what is empty", () => {
+  it("drops empty resources", () => {
     expect(isEmpty(made(scalar("cpus", 0), ports(), zones()))).toBe(true);
   });
 
@@ -68,9 +68,9 @@ describe("makeResources", () => {
     ["a negative scalar", [scalar("cpus", -1)], "negative"],
     ["a huge scalar", [scalar("cpus", 1e12 + 1)], "exceeds 1000000000"],
     ["a sum that is too large", [scalar("cpus", 1e12), scalar("cpus", 1)], "exceeds 1000000000"],
-    ["a range backwards", [ports([2, 1])], "the range 2-1 ends before it begins"],
+    ["a reversed range", [ports([2, 1])], "the range 2-1 ends before it begins"],
     ["a range below zero", [ports([-1, 1])], "not within"],
-    ["a range beyond exact numbers", [ports([1, Number.MAX_SAFE_INTEGER])], "not within"],
+    ["a range beyond the safe integers", [ports([1, Number.MAX_SAFE_INTEGER])], "not within"],
     [
       "too many ranges",
       [ports(...Array.from({ length: 10_001 }, (_v, i) => [2 * i, 2 * i] as [number, number]))],
@@ -82,28 +82,32 @@ describe("makeResources", () => {
       "more than 10000 items (SET_ITEMS_COUNT_MAX)",
     ],
     ["two kinds", [scalar("ports", 1), ports([1, 2])], "is both scalar and ranges"],
-    ["two kinds with metas", [scalar("ports", 1, "r"), ports([1, 2])], "is both scalar and ranges"],
+    [
+      "two kinds with different metadata",
+      [scalar("ports", 1, "r"), ports([1, 2])],
+      "is both scalar and ranges",
+    ],
     ["too many resources", Array.from({ length: 1_001 }, (_v, i) => scalar(`r${i}`, 1)), "more than 1000"],
-  ])("refuses %s", (_what, parts, problem) => {
+  ])("rejects %s", (_what, parts, problem) => {
     const result = makeResources(parts);
     expect(result).toMatchObject({ ok: false });
     expect(result.ok ? "" : result.error).toContain(problem);
   });
 
-  it("takes many parts of one name", () => {
+  it("accepts many parts with the same name", () => {
     const parts = Array.from({ length: 100_000 }, (_v, i) => ports([i, i]));
     expect(format(made(...parts))).toBe("ports:[0-99999]");
   });
 });
 
 describe("arithmetic", () => {
-  it("has no surprises of floating point: 0.1 + 0.2 - 0.3 is nothing", () => {
+  it("is exact: 0.1 + 0.2 - 0.3 is empty", () => {
     const sumOfBoth = add(res("cpus:0.1"), res("cpus:0.2"));
     expect(equal(sumOfBoth, res("cpus:0.3"))).toBe(true);
     expect(subtract(sumOfBoth, res("cpus:0.3"))).toEqual([]);
   });
 
-  it("adds, contains and subtracts name by name", () => {
+  it("adds, compares and subtracts by name", () => {
     const all = res("cpus:2;mem:1024;ports:[1-10];zones:{a,b}");
     const some = res("cpus:0.5;ports:[3-4];zones:{b}");
     expect(contains(all, some)).toBe(true);
@@ -113,13 +117,13 @@ describe("arithmetic", () => {
     expect(equal(sum([some, subtract(all, some)]), all)).toBe(true);
   });
 
-  it("asserts containment when it subtracts, and stops at nothing when it takes away", () => {
+  it("asserts containment in subtract, and saturates at zero in without", () => {
     expect(() => subtract(res("cpus:1"), res("cpus:2"))).toThrow(InvariantError);
     expect(() => subtract(res("cpus:1"), res("gpus:1"))).toThrow(InvariantError);
     expect(format(without(res("cpus:1;mem:5"), res("cpus:2;gpus:1;mem:1")))).toBe("mem:4");
   });
 
-  it("holds every resource in itself, and nothing in everything", () => {
+  it("treats every value as containing itself and the empty value", () => {
     expect(contains(res("cpus:1"), NO_RESOURCES)).toBe(true);
     expect(contains(NO_RESOURCES, res("cpus:1"))).toBe(false);
   });
@@ -145,7 +149,7 @@ describe("toMillis", () => {
     expect(toMillis(units)).toEqual({ ok: true, value: millis });
   });
 
-  it.each([-1, Number.NaN, Number.POSITIVE_INFINITY, 1e10])("refuses %d", (units) => {
+  it.each([-1, Number.NaN, Number.POSITIVE_INFINITY, 1e10])("rejects %d", (units) => {
     expect(toMillis(units).ok).toBe(false);
   });
 });

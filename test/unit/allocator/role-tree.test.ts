@@ -1,5 +1,5 @@
-// Roles as a tree: shares, weights and turns at every level. By examples; over random histories the reference of
-// history.property.test.ts says the same.
+// Hierarchical roles: shares, weights and tie-breaking at every level. The property tests cover the same against the
+// reference allocator.
 import { describe, expect, it } from "vitest";
 import { type AllocatorState, checkAllocator, recover, setWeight } from "../../../src/allocator/index.ts";
 import { cluster, cycle, join, role } from "./helpers.ts";
@@ -10,7 +10,7 @@ function agents(count: number): string[] {
   return Array.from({ length: count }, () => unit);
 }
 
-/** How many agents each role got, as `a:2 a/x:1`. */
+/** Returns the number of agents allocated to each role, as `a:2 a/x:1`. */
 function given(state: AllocatorState): string {
   const counts = new Map<string, number>();
   for (const { role: name } of cycle(state)) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -21,38 +21,38 @@ function given(state: AllocatorState): string {
     .join(" ");
 }
 
-describe("a tree of roles", () => {
-  it("shares first between the roles at the top, then within each, however many there are below", () => {
+describe("the role tree", () => {
+  it("divides resources among top-level roles first, regardless of their number of children", () => {
     expect(given(cluster(agents(12), ["eng/ads", "eng/web", "eng/mail", "sales"]))).toBe(
       "eng/ads:2 eng/mail:2 eng/web:2 sales:6",
     );
   });
 
-  it("counts the frameworks of a role as one more child of weight 1 beside the roles below it", () => {
+  it("treats a role's own frameworks as one more child with weight 1", () => {
     const state = cluster(agents(12), ["eng", "eng", "eng/ads"]);
     setWeight(state, role("eng"), 9_000);
     setWeight(state, role("eng/ads"), 2_000);
     expect(given(state)).toBe("eng:4 eng/ads:8");
   });
 
-  it("weighs a role against its siblings alone", () => {
+  it("applies a role's weight only among its siblings", () => {
     const state = cluster(agents(18), ["eng/ads", "eng/web", "sales"]);
     setWeight(state, role("eng"), 2_000);
     setWeight(state, role("eng/web"), 5_000);
     expect(given(state)).toBe("eng/ads:2 eng/web:10 sales:6");
   });
 
-  it("reaches down many levels", () => {
+  it("supports deep nesting", () => {
     expect(given(cluster(agents(8), ["a/b/c/d", "a/b/c", "a", "b"]))).toBe("a:2 a/b/c:1 a/b/c/d:1 b:4");
   });
 
-  it("does not take a name that only begins alike for a role below", () => {
+  it("does not treat a role with the same name prefix as a child", () => {
     expect(given(cluster(agents(4), ["eng", "engine", "eng/x"]))).toBe("eng:1 eng/x:1 engine:2");
   });
 });
 
-describe("turns in a tree", () => {
-  /** Who is offered what when everything is declined and nobody filters. */
+describe("tie-breaking in the role tree", () => {
+  /** Returns the sequence of offers when all are declined without a filter. */
   function turns(state: AllocatorState, count: number): string[] {
     return Array.from({ length: count }, () => {
       const [offer] = cycle(state, 0, 1);
@@ -62,26 +62,26 @@ describe("turns in a tree", () => {
     });
   }
 
-  it("are shared by equals at each level", () => {
+  it("alternates between equal shares at each level", () => {
     const state = cluster([unit], ["a/x", "a/y", "b"]);
     expect(turns(state, 8)).toEqual(["a/x", "b", "a/y", "b", "a/x", "b", "a/y", "b"]);
   });
 
-  it("do not all go to frameworks that join a role below which others have had many", () => {
+  it("does not favor frameworks that join a role whose children have had many offers", () => {
     const state = cluster([unit], ["a/x"]);
     turns(state, 9);
     join(state, 2, "a");
     expect(turns(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
   });
 
-  it("do not all go to a new role below one whose frameworks have had many", () => {
+  it("does not favor a new child of a role whose frameworks have had many offers", () => {
     const state = cluster([unit], ["a"]);
     turns(state, 9);
     join(state, 2, "a/x");
     expect(turns(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
   });
 
-  it("do not all go to a new branch", () => {
+  it("does not favor a new subtree", () => {
     const state = cluster([unit], ["a/x"]);
     turns(state, 9);
     join(state, 2, "b/y/z");

@@ -18,7 +18,7 @@ function exactly(a: Fraction, b: Fraction): number {
 }
 
 describe("compareFractions", () => {
-  it("is exact for any two", () => {
+  it("is exact for arbitrary fractions", () => {
     fc.assert(
       fc.property(fraction, fraction, (a, b) => {
         expect(Math.sign(compareFractions(a, b))).toBe(exactly(a, b));
@@ -27,7 +27,7 @@ describe("compareFractions", () => {
     );
   });
 
-  it("is exact for two that are as close as can be", () => {
+  it("is exact for nearly equal fractions", () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 2 ** 50 }), fc.integer({ min: -2, max: 2 }), (n, off) => {
         const a = { amount: n, total: n + 1, weight: 1 };
@@ -41,7 +41,7 @@ describe("compareFractions", () => {
 });
 
 describe("compareIds", () => {
-  it("orders by the number at the end, then by text", () => {
+  it("orders by numeric suffix, then by text", () => {
     const ids = ["b-S2", "a-S2", "S10", "S9", "x", "S09", "S123456789012345678901"];
     expect(ids.sort(compareIds)).toEqual(["x", "a-S2", "b-S2", "S09", "S9", "S10", "S123456789012345678901"]);
   });

@@ -1,5 +1,5 @@
-// Cycles cut into slices, over random histories: together the slices give what one whole cycle gives, wherever they are
-// cut, and what is kept from cycle to cycle changes no offer.
+// Over random histories, the slices of a cycle produce the same offers as one full cycle, regardless of slice
+// boundaries and of data cached between cycles.
 
 import { describe, expect, it } from "vitest";
 import {
@@ -33,12 +33,12 @@ const histories = fc
 const quotas = [0, 1, 3, 4].map((role) =>
   fc.record({ kind: fc.constant("quota" as const), role: fc.constant(role), quota: fc.nat({ max: 5 }) }),
 );
-/** Quotas at every level of the tree before anything is offered. */
+/** Sets quotas at every level of the role tree before the first offer. */
 const historiesWithQuotas = fc
   .tuple(fc.tuple(...quotas), fc.array(arbitraryStep, { minLength: 1, maxLength: 30 }))
   .map(([first, steps]): Step[] => [...first, ...beginning, { kind: "framework" }, ...steps]);
 
-/** Agents with shared volumes, which can be offered again as soon as a slice has given them. */
+/** Agents with shared volumes, which remain offerable after a slice has allocated them. */
 const historiesWithShared = fc
   .tuple(historiesWithQuotas, fc.array(fc.constantFrom(8, 9), { minLength: 1, maxLength: 3 }))
   .map(([steps, totals]): Step[] => [
@@ -47,7 +47,7 @@ const historiesWithShared = fc
     ...steps.slice(quotas.length + beginning.length),
   ]);
 
-/** Found by chance: one framework was given an agent in two slices, and a copy of its shared volume in each. */
+/** Regression case: a framework was allocated one agent in two slices, with a copy of the shared volume in each. */
 const twoCopies: Step[] = [
   { kind: "quota", role: 0, quota: 1 },
   ...[1, 3, 4].map((role) => ({ kind: "quota" as const, role, quota: 0 })),
@@ -69,7 +69,7 @@ interface Cut {
   readonly workMax: number;
 }
 
-/** All slices of a cycle, each carried out on the state. */
+/** Runs all slices of a cycle and applies each to the state. */
 function slicesOf(
   cycles: SlicedCycles,
   state: AllocatorState,
@@ -91,7 +91,7 @@ function slicesOf(
   return all;
 }
 
-/** Of some slices a part is not carried out, or nothing, so that it comes again. */
+/** Discards part or all of some slices, so that they are repeated. */
 function afterSetback(
   cycles: SlicedCycles,
   state: AllocatorState,
@@ -107,12 +107,12 @@ function afterSetback(
   }
   if (slice.length === 0 || number % 3 !== 2) return slice;
   const again = cycles.next(state, at(now), { minimum, ...cut }, turn);
-  // It may come further, for it begins where the first of them is.
+  // The repeated slice may get further, because it starts at the first discarded allocation.
   expect(again.slice(0, slice.length)).toEqual(slice);
   return again;
 }
 
-/** What a client is given of an agent in several parts becomes one, at the place of the first. */
+/** Merges allocations for the same client and agent, at the position of the first. */
 function joined(parts: readonly Allocation[]): string[] {
   const byKey = new Map<string, { readonly first: Allocation; readonly resources: Resources[] }>();
   for (const part of parts) {
@@ -129,7 +129,7 @@ describe("the slices of a cycle", () => {
     ["without quotas", histories],
     ["with quotas", historiesWithQuotas],
     ["with shared volumes", historiesWithShared],
-  ])("give what a whole cycle gives, after every step of any history: %s", (_, all) => {
+  ])("produce the same offers as a full cycle after every step: %s", (_, all) => {
     fc.assert(
       fc.property(all, cuts, (steps, cut) => {
         const [state, facts] = [createAllocatorState(), noFacts()];

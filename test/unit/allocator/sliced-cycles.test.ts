@@ -1,4 +1,4 @@
-// What one slice of a cycle may cost, and when a cycle is over.
+// The work limit of a slice, and the termination of sliced cycles.
 import { describe, expect, it } from "vitest";
 import {
   type Allocation,
@@ -17,7 +17,7 @@ import { agent, at, cluster, framework, res, show, star } from "./helpers.ts";
 const FRAMEWORKS = 50;
 const AGENTS = 20;
 
-/** Every framework but the last has refused every agent for long. */
+/** Every framework except the last has a long filter on every agent. */
 function refusedByAllButOne(): AllocatorState {
   const agents = Array.from({ length: AGENTS }, () => "cpus:1;mem:64");
   const state = cluster(
@@ -38,7 +38,7 @@ function carryOut(state: AllocatorState, made: readonly Allocation[]): void {
   }
 }
 
-/** @returns what each slice has made */
+/** @returns the allocations of each slice */
 function slices(state: AllocatorState, workMax: number): readonly (readonly Allocation[])[] {
   const [cycles, all]: [SlicedCycles, (readonly Allocation[])[]] = [new SlicedCycles(), []];
   do {
@@ -50,7 +50,7 @@ function slices(state: AllocatorState, workMax: number): readonly (readonly Allo
 }
 
 describe("a slice", () => {
-  it("ends when so much was asked, however little it has made", () => {
+  it("ends at its work limit, even with few allocations", () => {
     const state = refusedByAllButOne();
     const whole = allocate(state, at(0)).map(show);
     const made = slices(state, 200);
@@ -59,13 +59,13 @@ describe("a slice", () => {
     expect(Math.max(...made.map(({ length }) => length))).toBeLessThanOrEqual(1 + 200 / FRAMEWORKS);
   });
 
-  it("asks at least one agent's worth, so that every cycle ends", () => {
+  it("visits at least one agent, so that every cycle terminates", () => {
     const made = slices(refusedByAllButOne(), 1);
     expect(made.flat()).toHaveLength(AGENTS);
     expect(made.length).toBeLessThanOrEqual(2 * AGENTS);
   });
 
-  it("puts only so many agents in order that no cycle has seen before", () => {
+  it("sorts a bounded number of new agents", () => {
     const state = cluster([], ["*"]);
     const number = 2 * NEW_AGENTS_PER_SLICE_MAX + 1;
     for (let place = 0; place < number; place++) addAgent(state, agent(place), res("mem:1"));
@@ -79,7 +79,7 @@ describe("a slice", () => {
 });
 
 describe("a cycle", () => {
-  it("is over when each agent had its turn, though its framework declines all at once and without a filter", () => {
+  it("ends after visiting each agent once, even if offers are declined immediately without a filter", () => {
     const state = cluster(
       Array.from({ length: AGENTS }, () => "cpus:1;mem:64"),
       ["*"],
@@ -100,8 +100,8 @@ describe("a cycle", () => {
   });
 });
 
-describe("a cycle in which constraints take long to evaluate", () => {
-  it("goes on without who asks for them after some slices: nobody holds up the offers of all others", () => {
+describe("a cycle with expensive constraints", () => {
+  it("skips the constrained clients after some slices, so that they do not delay other offers", () => {
     const agents = 100;
     const state = cluster(
       Array.from({ length: agents }, () => "cpus:1;mem:64"),

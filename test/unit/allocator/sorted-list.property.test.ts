@@ -1,4 +1,4 @@
-// A list kept in blocks against a sorted list.
+// Compares SortedList with a sorted array.
 
 import { expect, it } from "vitest";
 import { SortedList } from "../../../src/allocator/sorted-list.ts";
@@ -18,7 +18,7 @@ const moves = fc.array(fc.record({ passed: fc.nat({ max: 5 }), by: fc.nat({ max:
   maxLength: 300,
 });
 
-it("the first that is taken comes behind all that now come before it", () => {
+it("moves the first taken element to its new sorted position", () => {
   fc.assert(
     fc.property(members, moves, (list, all) => {
       const sorted = list.map((each) => ({ ...each }));

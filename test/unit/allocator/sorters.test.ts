@@ -1,4 +1,4 @@
-// Sorters and names that do not count in fair shares.
+// The random sorter, and resources excluded from fair sharing.
 import { describe, expect, it } from "vitest";
 import {
   type AllocateOptions,
@@ -17,7 +17,7 @@ function agents(): string[] {
   return Array.from({ length: AGENTS }, () => "cpus:1;mem:64");
 }
 
-/** How many of the agents each framework or role is offered. */
+/** Counts the agents offered to each framework or role. */
 function counts(
   state: AllocatorState,
   options: AllocateOptions,
@@ -30,7 +30,7 @@ function counts(
   return found;
 }
 
-/** Five standard deviations of a binomial distribution on each side. */
+/** Allows five standard deviations of the binomial distribution in each direction. */
 function expectPart(count: number | undefined, part: number): void {
   const slack = 5 * Math.sqrt(AGENTS * part * (1 - part));
   expect(count).toBeGreaterThan(AGENTS * part - slack);
@@ -38,7 +38,7 @@ function expectPart(count: number | undefined, part: number): void {
 }
 
 describe("the random sorter", () => {
-  it("draws roles by their weights, whatever they hold", () => {
+  it("picks roles by weight, regardless of their allocation", () => {
     const state = cluster([...agents(), "cpus:5000"], ["a", "b", "c"]);
     setWeight(state, role("b"), 2_000);
     setWeight(state, role("c"), 5_000);
@@ -49,7 +49,7 @@ describe("the random sorter", () => {
     expectPart(found.get("c"), 5 / 8);
   });
 
-  it("draws level by level down the tree: below a role, its own frameworks count as one more of weight 1", () => {
+  it("picks level by level, with a role's own frameworks as one more child of weight 1", () => {
     const state = cluster(agents(), ["eng", "eng/ads", "ops"]);
     setWeight(state, role("eng/ads"), 3_000);
     const found = counts(state, RANDOM, "role");
@@ -58,27 +58,27 @@ describe("the random sorter", () => {
     expectPart(found.get("eng/ads"), 3 / 8);
   });
 
-  it("draws the frameworks of a role as equals", () => {
+  it("picks a role's frameworks uniformly", () => {
     const state = cluster(agents(), ["a", "a", "a", "b"]);
     const found = counts(state, { frameworkSorter: "random", seed: "s" }, "frameworkId");
     expect(found.get(framework(4))).toBe(AGENTS / 2);
     for (const number of [1, 2, 3]) expectPart(found.get(framework(number)), 1 / 6);
   });
 
-  it("asks all in turn: what one may not have goes to another", () => {
+  it("falls through to another client if the picked one is not eligible", () => {
     const state = cluster(["cpus:2;gpus:1", "cpus:1"], ["a", "b"]);
     const offered = counts(state, RANDOM, "frameworkId");
     expect([...offered.values()]).toEqual([1]);
   });
 
-  it("gives the same offers for the same state and seed, others for another seed", () => {
+  it("produces the same offers for the same state and seed, and different ones for another seed", () => {
     const offers = (seed: string) =>
       allocate(cluster(agents(), ["a", "b"]), at(0), { ...RANDOM, seed }).map(show);
     expect(offers("c-O7")).toEqual(offers("c-O7"));
     expect(offers("c-O8")).not.toEqual(offers("c-O7"));
   });
 
-  it("is explained as it allocates", () => {
+  it("is explained consistently with its allocations", () => {
     const state = cluster(agents().slice(0, 40), ["a", "b", "b"]);
     const offered = allocate(state, at(0), RANDOM).filter((each) => each.frameworkId === framework(2));
     const verdicts = explain(state, at(0), framework(2), [], RANDOM).agents;
@@ -87,7 +87,7 @@ describe("the random sorter", () => {
     expect(offered.length).toBeGreaterThan(0);
   });
 
-  it("is explained with the turns that it drew at each agent: the last of them took it, the framework's own among them", () => {
+  it("is explained with the picks for each agent, including the winner and the framework's own position", () => {
     const state = cluster(
       ["cpus:1;mem:64", "cpus:1;mem:64;gpus:1", ...agents().slice(0, 60)],
       ["a", "b", "b"],
@@ -111,7 +111,7 @@ describe("the random sorter", () => {
     expect(gone).toBeGreaterThan(0);
   });
 
-  it("is explained by chances, not by shares: of roles by weight, of frameworks alike", () => {
+  it("is explained with probabilities instead of shares: weighted for roles, uniform for frameworks", () => {
     const state = cluster(agents().slice(0, 4), ["a", "b", "b"]);
     setWeight(state, role("b"), 3_000);
     const levels = (options: AllocateOptions) =>
@@ -130,7 +130,7 @@ describe("the random sorter", () => {
   });
 });
 
-describe("a name that is excluded from fair shares", () => {
+describe("a resource excluded from fair sharing", () => {
   const excluded: AllocateOptions = { fairShareExcluded: new Set(["gpus"]) };
 
   function holding(): AllocatorState {
@@ -140,13 +140,13 @@ describe("a name that is excluded from fair shares", () => {
     return state;
   }
 
-  it("does not count: who holds all of it comes first if it holds less of the rest", () => {
+  it("does not affect the sort order, even for a client that holds all of it", () => {
     const first = (options: AllocateOptions) => allocate(holding(), at(0), options)[0]?.frameworkId;
     expect(first({})).toBe(framework(2));
     expect(first(excluded)).toBe(framework(1));
   });
 
-  it("is not what the explanation calls dominant", () => {
+  it("is not reported as the dominant resource", () => {
     const share = (options: AllocateOptions) =>
       explain(holding(), at(0), framework(1), [], options).roles[0]?.share;
     expect(share({})?.resource).toBe("gpus");

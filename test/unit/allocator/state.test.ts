@@ -28,7 +28,7 @@ import { agent, at, cluster, cycle, framework, join, names, offers, res, role, s
 const small = "cpus:1;mem:64";
 
 describe("agents", () => {
-  it("have free what nobody holds", () => {
+  it("report their unallocated resources as free", () => {
     const state = cluster(["cpus:4;ports:[1-9]"], ["*", "*"]);
     allocateTo(state, framework(1), star, agent(0), res("cpus:1;ports:[2-3]"));
     hold(state, framework(2), star, agent(0), res("cpus:0.5;ports:[9-9]"));
@@ -40,7 +40,7 @@ describe("agents", () => {
     checkAllocator(state);
   });
 
-  it("that shrink below what is held have nothing free, never less", () => {
+  it("have nothing free after shrinking below their allocation", () => {
     const state = cluster(["cpus:4;ports:[1-9]"], ["*"]);
     hold(state, framework(1), star, agent(0), res("cpus:3;ports:[7-9]"));
     updateAgent(state, agent(0), res("cpus:2;ports:[1-7]"));
@@ -51,14 +51,14 @@ describe("agents", () => {
     checkAllocator(state);
   });
 
-  it("may come back with less than their tasks use", () => {
+  it("can reregister with less than their tasks use", () => {
     const state = cluster(["cpus:1"], ["*"]);
     hold(state, framework(1), star, agent(0), res("cpus:3"));
     expect(availableOn(state, agent(0))).toEqual([]);
     checkAllocator(state);
   });
 
-  it("may come back with another kind of a resource that is in use", () => {
+  it("can reregister with a different kind for a resource in use", () => {
     const state = cluster(["x:5"], ["*"]);
     hold(state, framework(1), star, agent(0), res("x:1"));
     updateAgent(state, agent(0), res("x:{a};cpus:1"));
@@ -68,7 +68,7 @@ describe("agents", () => {
     checkAllocator(state);
   });
 
-  it("that are removed take along what was held on them, and their filters", () => {
+  it("lose their allocations and filters when removed", () => {
     const state = cluster([small, small], ["*"]);
     cycle(state);
     addFilter(state, framework(1), star, agent(1), res(small), at(5));
@@ -79,7 +79,7 @@ describe("agents", () => {
     expect(() => recover(state, framework(1), star, agent(1), res(small))).toThrow(InvariantError);
   });
 
-  it("are refused before the sums of the cluster are no longer exact", () => {
+  it("are rejected if the cluster totals would overflow", () => {
     const state = createAllocatorState();
     const huge = res("disk:1000000000");
     for (let number = 0; number < 9_007; number++) addAgent(state, agent(number), huge);
@@ -89,24 +89,30 @@ describe("agents", () => {
   });
 });
 
-describe("what cannot be is an InvariantError", () => {
+describe("invalid operations throw an InvariantError", () => {
   const cases: [string, (state: AllocatorState) => void][] = [
-    ["an agent twice", (state) => addAgent(state, agent(0), res(small))],
-    ["a framework twice", (state) => join(state, 1, "*")],
+    ["adding an agent twice", (state) => addAgent(state, agent(0), res(small))],
+    ["adding a framework twice", (state) => join(state, 1, "*")],
     ["an unknown agent", (state) => updateAgent(state, agent(7), res(small))],
     ["an unknown framework", (state) => setFrameworkActive(state, framework(7), true)],
-    ["more than is free", (state) => allocateTo(state, framework(1), star, agent(0), res("cpus:2"))],
-    ["a port twice", (state) => hold(state, framework(2), star, agent(0), res("ports:[5-6]"))],
-    ["more back than was given", (state) => recover(state, framework(1), star, agent(0), res("ports:[4-6]"))],
     [
-      "back from another role",
+      "allocating more than is free",
+      (state) => allocateTo(state, framework(1), star, agent(0), res("cpus:2")),
+    ],
+    ["allocating a port twice", (state) => hold(state, framework(2), star, agent(0), res("ports:[5-6]"))],
+    [
+      "recovering more than was allocated",
+      (state) => recover(state, framework(1), star, agent(0), res("ports:[4-6]")),
+    ],
+    [
+      "recovering from another role",
       (state) => recover(state, framework(1), role("b"), agent(0), res("ports:[5-5]")),
     ],
-    ["removing who holds something", (state) => removeFramework(state, framework(1))],
+    ["removing a framework that has an allocation", (state) => removeFramework(state, framework(1))],
     ["a weight of zero", (state) => setWeight(state, star, 0)],
     ["a weight of half a thousandth", (state) => setWeight(state, star, 0.5)],
     [
-      "a filter without end",
+      "a filter with an infinite expiry time",
       (state) => addFilter(state, framework(1), star, agent(0), res(small), at(Number.POSITIVE_INFINITY)),
     ],
   ];
@@ -124,7 +130,7 @@ describe("frameworks", () => {
     capabilities: { gpu: false },
   });
 
-  it("that leave a role keep what they hold there and lose its filters", () => {
+  it("keep their allocation but lose their filters when they leave a role", () => {
     const state = cluster([small, small], ["a b"]);
     hold(state, framework(1), role("a"), agent(0), res("cpus:1"));
     addFilter(state, framework(1), role("a"), agent(1), res(small), at(9));
@@ -138,7 +144,7 @@ describe("frameworks", () => {
     checkAllocator(state);
   });
 
-  it("may hold something in a role that they are not in", () => {
+  it("can have an allocation in a role that they are not subscribed to", () => {
     const state = cluster([small], ["a"]);
     hold(state, framework(1), role("old"), agent(0), res("cpus:0.5"));
     expect(offers(state)).toEqual(["c-S0 c-0001 a: cpus:0.5; mem:64"]);
@@ -146,7 +152,7 @@ describe("frameworks", () => {
     checkAllocator(state);
   });
 
-  it("get nothing while they are not active, and keep their filters", () => {
+  it("get no offers but keep their filters while inactive", () => {
     const state = cluster([small, small], ["*"]);
     addFilter(state, framework(1), star, agent(0), res(small), at(9));
     setFrameworkActive(state, framework(1), false);
@@ -156,7 +162,7 @@ describe("frameworks", () => {
     checkAllocator(state);
   });
 
-  it("take new terms, suppressed roles and capabilities too", () => {
+  it("can update their roles, suppressed roles and capabilities", () => {
     const state = cluster(["cpus:1;gpus:1", small], ["a"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:1;gpus:1"), at(9));
     updateFramework(state, framework(1), { ...terms("a b", "a"), capabilities: { gpu: true } });
@@ -167,14 +173,14 @@ describe("frameworks", () => {
     checkAllocator(state);
   });
 
-  it("may name a role twice", () => {
+  it("can list a role twice", () => {
     const state = createAllocatorState();
     addFramework(state, framework(1), terms("a a", "a a"));
     checkAllocator(state);
     expect(state.clients.size).toBe(1);
   });
 
-  it("that are removed leave nothing behind but weights", () => {
+  it("leave only role weights behind when removed", () => {
     const state = cluster([], ["a b"]);
     setWeight(state, role("b"), 2_000);
     addAgent(state, agent(0), res(small));
@@ -193,17 +199,17 @@ describe("frameworks", () => {
 });
 
 describe("checkAllocator", () => {
-  const spoils: [string, (state: AllocatorState) => void][] = [
+  const corruptions: [string, (state: AllocatorState) => void][] = [
     ["totals", (state) => state.totals.set("cpus", 1)],
     ["withFree", (state) => state.withFree.clear()],
     ["live", (state) => state.live.all++],
     ["expiries", (state) => state.expiries.buckets.clear()],
     ["the heap", (state) => state.expiries.heap.unshift(at(1))],
-    ["a client's amounts", (state) => state.clients.get(1)?.allocated.clear()],
+    ["a client's allocation", (state) => state.clients.get(1)?.allocated.clear()],
     ["a client's agents", (state) => state.clients.get(1)?.filtered.clear()],
     ["a client's count of agents", (state) => spoil(state.clients.get(1), (c) => c.agentCount++)],
     ["a client's liveness", (state) => spoil(state.clients.get(1), (c) => (c.suppressed = true))],
-    ["a role's amounts", (state) => state.roles.get(star)?.allocated.clear()],
+    ["a role's allocation", (state) => state.roles.get(star)?.allocated.clear()],
     ["a role's clients", (state) => state.roles.get(star)?.clients.delete(2)],
     ["a role's live clients", (state) => spoil(state.roles.get(star), (r) => r.liveClients++)],
     ["an agent's free resources", (state) => spoil(state.agents.get(agent(0)), (a) => (a.free = a.total))],
@@ -218,7 +224,7 @@ describe("checkAllocator", () => {
     ],
     ["an agent's filters", (state) => state.agents.get(agent(1))?.filters.clear()],
   ];
-  it.each(spoils)("notices that %s are wrong", (_what, act) => {
+  it.each(corruptions)("detects corruption of %s", (_what, act) => {
     const state = cluster([small, small], ["*", "*"]);
     hold(state, framework(1), star, agent(0), res("cpus:0.5"));
     addFilter(state, framework(1), star, agent(1), res(small), at(5));
@@ -229,6 +235,6 @@ describe("checkAllocator", () => {
 });
 
 function spoil<T>(target: T | undefined, act: (target: T) => unknown): void {
-  if (target === undefined) throw new Error("nothing to spoil");
+  if (target === undefined) throw new Error("nothing to corrupt");
   act(target);
 }

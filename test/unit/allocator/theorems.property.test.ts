@@ -1,15 +1,16 @@
-// The properties that the DRF paper proves (Ghodsi et al., NSDI 2011: defined in section 3, DRF's in section 6 and table
-// 2), on random clusters, over whole runs of cycles. The paper proves them for one pool that can be divided at will.
-// Tasks that cannot be divided cost a bounded number of tasks (section 6, "Discrete Resource Allocation"); each test
-// says how many and why. `d(i)` is what one task of i takes of i's dominant resource, as a part of the whole.
+// Tests the properties that the DRF paper proves (Ghodsi et al., NSDI 2011; defined in section 3, results in section 6
+// and table 2) on random clusters. The paper assumes one divisible pool. Indivisible tasks cost a bounded number of
+// tasks (section 6, "Discrete Resource Allocation"), and each test states its bound. `s(i)` is user i's dominant share,
+// and `d(i)` is the dominant share of one of its tasks.
 //
-// Two facts carry all of it, on one agent and with one offer a cycle:
-// (a) i gets a task only while its share is the lowest of those who have not refused: s(i) <= s(a) + d(i) for every i as
-//     long as a has not refused; and a refuses only when, of some resource r, less is free than one of its tasks takes.
-// (b) from then on less than that is left of r for everybody together.
-// With several agents (a) is true for each agent only: others may go on with agents that a can use no more, and no rule
-// of the paper says how far. So what is tested there is (a) itself and Pareto efficiency. With many offers a cycle, or
-// frameworks that take more than a task of an offer, shares are apart by what was offered at once: by whole agents.
+// With one agent and one offer per cycle, the bounds follow from two facts:
+// (a) User i gets a task only while its share is the lowest among the users that have not declined. So s(i) <= s(a) +
+// d(i) for every i until a declines, and a declines only when less of some resource r is free than its task needs.
+// (b) From then on, all users together can get less than that amount of r.
+//
+// With several agents, (a) holds only per agent: other users can continue on agents that a cannot use, and the paper
+// gives no bound for that. Those tests therefore check only (a) and Pareto efficiency. With many offers per cycle, or
+// several tasks per offer, shares can differ by whole agents.
 
 import { describe, expect, it } from "vitest";
 import { availableOn, checkAllocator, contains } from "../../../src/allocator/index.ts";
@@ -17,7 +18,7 @@ import { fc } from "../../support/seeded.ts";
 import { type Amounts, fill, taskShare, total, type User, worth } from "./filling.ts";
 import { agent as agentId, res } from "./helpers.ts";
 
-/** For comparing sums of quotients of small whole numbers. */
+/** The tolerance for comparing sums of quotients of small integers. */
 const ROUNDING = 1e-9;
 
 const demand = fc
@@ -44,9 +45,9 @@ function sum(numbers: readonly number[]): number {
 }
 
 describe("on one agent", () => {
-  // Section 3: nobody is worse off than with 1/n of the whole. By (a) the shares add up to at most
-  // n s(a) + the sum of d(i) without a's own; by a's refusal, to more than 1 - d(a). With weights: w(a) / W instead of 1/n.
-  it("sharing incentive: each gets its part of the whole by weight, but for one task of each", () => {
+  // Section 3: no user is worse off than with 1/n of the cluster. By (a), the shares sum to at most n s(a) plus the
+  // other users' d(i). Because a declined, they sum to more than 1 - d(a). With weights, w(a) / W replaces 1/n.
+  it("sharing incentive: each user gets its weighted fraction of the cluster, within one task per user", () => {
     fc.assert(
       fc.property(pool, weighted, (whole, all) => {
         const { tasks } = fill([whole], all);
@@ -61,9 +62,9 @@ describe("on one agent", () => {
     );
   });
 
-  // a would run at most s(b) / d(a) tasks with what b has; by (a) that is at most tasks(a) + d(b) / d(a) when a refuses,
-  // and by (b) what b takes later of r holds less than one more task of a's.
-  it("envy-freeness: nobody could run more with what another has, but for one task of either", () => {
+  // With b's allocation, a could run at most s(b) / d(a) tasks. By (a), that is at most tasks(a) + d(b) / d(a) when a
+  // declines. By (b), b's later allocations of r fit less than one more of a's tasks.
+  it("envy-freeness: no user could run more tasks with another's allocation, within one task of each", () => {
     fc.assert(
       fc.property(pool, users, (whole, all) => {
         const { tasks } = fill([whole], all);
@@ -80,10 +81,10 @@ describe("on one agent", () => {
     );
   });
 
-  // Who asks for something else than it needs gets, of what it needs, no more than before. This and the next compare two
-  // runs, in each of which everybody stands within one task of the level at which it would stop if tasks could be divided:
-  // so up to two tasks of each. That bound is measured (it held in 10,000 runs, and half of it not always), not proved.
-  it("strategy-proofness: a lie about the size of its tasks wins nobody more than two tasks of each", () => {
+  // A user that misreports its demand gets no more of its true demand. This test and the next compare two runs, in each
+  // of which every user is within one task of the divisible solution, so the bound is two tasks per user. The bound is
+  // empirical, not proved: it held in 10,000 runs, and half of it did not.
+  it("strategy-proofness: misreporting the task size gains at most two tasks per user", () => {
     fc.assert(
       fc.property(pool, users, fc.nat(), demand, (whole, all, pick, lie) => {
         const liar = pick % all.length;
@@ -98,8 +99,8 @@ describe("on one agent", () => {
     );
   });
 
-  // Table 2: who stays loses nothing when another leaves.
-  it("population monotonicity: when one leaves, nobody loses more than two tasks of each", () => {
+  // Table 2: the remaining users lose nothing when a user leaves.
+  it("population monotonicity: when a user leaves, no other loses more than two tasks per user", () => {
     fc.assert(
       fc.property(pool, users, (whole, all) => {
         const before = fill([whole], all).tasks;
@@ -114,9 +115,9 @@ describe("on one agent", () => {
     );
   });
 
-  // The one property of table 2 that DRF lacks, and must: nothing that is Pareto-efficient and gives a sharing incentive
-  // has it. More CPUs make a CPU-heavy task a smaller share, so its owner takes more of them, and more of the memory.
-  it("resource monotonicity does not hold: with more CPUs the second loses 14 tasks, far more than the slack", () => {
+  // The only property in table 2 that DRF lacks: no Pareto-efficient policy with a sharing incentive has it. More CPUs
+  // lower the share of a CPU-heavy task, so its user runs more tasks and takes more memory.
+  it("resource monotonicity does not hold: with more CPUs, the second user loses 14 tasks, far above the tolerance", () => {
     const all = [{ demand: { cpus: 2, mem: 1 } }, { demand: { cpus: 1, mem: 2 } }];
     expect(fill([{ cpus: 2_000, mem: 1_200 }], all).tasks).toEqual([546, 327]);
     expect(fill([{ cpus: 2_200, mem: 1_200 }], all).tasks).toEqual([574, 313]);
@@ -124,7 +125,7 @@ describe("on one agent", () => {
 });
 
 describe("on several agents", () => {
-  it("(a) an agent goes to the lowest weighted share of those who have not refused it, exactly", () => {
+  it("(a) an agent goes to the lowest weighted share among the users that have not declined it", () => {
     fc.assert(
       fc.property(cluster, weighted, (agents, all) => {
         const whole = total(agents);
@@ -140,7 +141,7 @@ describe("on several agents", () => {
     );
   });
 
-  it("Pareto efficiency: in the end nobody can have a task more without another's losing one, exactly", () => {
+  it("Pareto efficiency: no user can gain a task unless another loses one", () => {
     fc.assert(
       fc.property(cluster, users, (agents, all) => {
         const { state, tasks } = fill(agents, all);
@@ -159,7 +160,7 @@ describe("on several agents", () => {
   });
 });
 
-/** Whether the first's share divided by its weight is less than the other's: in whole numbers. */
+/** Whether the first user's weighted share is lower than the second's, in exact integer arithmetic. */
 function isLower(
   all: readonly User[],
   tasks: readonly number[],

@@ -1,4 +1,4 @@
-// Counts of connections and streams. Most connections are in memory, because a process may not have that many file descriptors.
+// Limits on connections and streams. Most connections are in memory, to stay below the file descriptor limit.
 import { once } from "node:events";
 import { request } from "node:http";
 import { type AddressInfo, Server, Socket } from "node:net";
@@ -28,7 +28,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0)) await cleanup();
 });
 
-/** The server that `start` listens with last. */
+/** Returns the last server on which `start` calls `listen`. */
 async function serverOf(start: () => Promise<unknown>): Promise<Server> {
   const listen = vi.spyOn(Server.prototype, "listen");
   await start();
@@ -90,7 +90,7 @@ test.each([
   expect(await firstBytes(connect())).toMatch(new RegExp(`^HTTP/1.1 503 .*\\(${name}\\)`, "s"));
 });
 
-test("a TLS port names its connection limit too", async () => {
+test("a TLS port also reports its connection limit by name", async () => {
   const authority = await createAuthority("test", Date.now());
   const { cert, key } = await issue(authority, { name: "m1", hosts: [HOST] }, Date.now());
   const files = lasting({ cert: Buffer.from(cert), key: Buffer.from(key), ca: Buffer.from(authority.cert) });
@@ -146,7 +146,7 @@ test("STORE_WATCHERS_MAX", async () => {
   expect(await refusalOf(watch())).toMatch(/^503 .*\(STORE_WATCHERS_MAX\)/);
 });
 
-test("OPERATOR_STREAMS_MAX: one more closes the oldest", async () => {
+test("OPERATOR_STREAMS_MAX: exceeding the limit closes the oldest stream", async () => {
   const server = await serverOf(startApi);
   const subscribe = () => send(server, "/api/v1", "POST", "application/json").end('{"type":"SUBSCRIBE"}');
   const streams = [

@@ -1,11 +1,11 @@
-// Every count in docs/reference/limits.md has a test at its limit. A new row fails here until it has one.
+// Every count limit in docs/reference/limits.md must have a boundary test. A new row fails this test until it has one.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { probes } from "../../../scripts/limit-probes.ts";
 import { currentPage } from "../../../scripts/limits-table.ts";
 
-/** Counts whose test is with the other tests of their feature, below test/unit. */
+/** Limits that are tested with their feature. Paths are relative to test/unit. */
 const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   BODY_DEPTH_MAX: "frameworks/services/api/api.test.ts",
   COMPLETED_FRAMEWORKS_MAX: "state/frameworks.test.ts",
@@ -38,7 +38,7 @@ function isTested(name: string): boolean {
   );
 }
 
-test("every count in docs/reference/limits.md has a test", () => {
+test("every count limit in docs/reference/limits.md has a test", () => {
   const names = [...currentPage().matchAll(/\| `(\w+)` \|$/gm)].map(([, name = ""]) => name);
   const counts = names.filter((name) => !/BYTES|_MS(_|$)/.test(name));
   expect(counts.length).toBeGreaterThan(50);

@@ -1,4 +1,5 @@
-// Limits on a single input: the function that reads it accepts the limit, and refuses one more by name.
+// Limits on a single input: each parser accepts a value at the limit, and rejects one above it with an error that names
+// the limit.
 import { expect, test } from "vitest";
 import { limitNamed } from "../../../scripts/limits.ts";
 import { DEFAULT_REGEX_LIMITS } from "../../../src/allocator/constraints/regex.ts";
@@ -23,7 +24,7 @@ function constraints(count: number, predicate: object) {
   );
 }
 
-/** An operator reserves one CPU on an agent with so many different resources. */
+/** Reserves one CPU as an operator, on an agent with `resourceCount` distinct resources. */
 function reserve(resourceCount: number, metaCharacters: number) {
   const cluster = new Cluster();
   const others = Object.fromEntries(times(resourceCount - 1, (i) => [`r${i}`, 1]));

@@ -1,4 +1,4 @@
-// An agent with too many old sandboxes removes the oldest.
+// An agent removes its oldest sandboxes when it exceeds the limit.
 import { expect, test } from "vitest";
 import type { Core } from "../../../src/agents/core.ts";
 import { SANDBOXES_KEPT_MAX } from "../../../src/agents/limits.ts";

@@ -217,11 +217,11 @@ describe("quotas of nested roles", () => {
     const cluster = withAgents([8], []);
     set(cluster, quota("a/x", {}, { cpus: 2 }), quota("a/y/z", {}, { cpus: 2 }), quota("a", {}, { mem: 8 }));
     expect(refused(cluster, quota("a", {}, { cpus: 3 }))).toBe(
-      "quota-refused: The roles below 'a' are guaranteed cpus:4 together, more than its own guarantee of cpus:3",
+      "quota-refused: The child roles of 'a' are guaranteed cpus:4 in total, more than its own guarantee of cpus:3",
     );
     expect(refused(cluster, quota("a", { cpus: 3 }))).toContain("more than its limit of cpus:3");
     set(cluster, quota("a", { cpus: 4 }, { cpus: 4 }));
-    expect(refused(cluster, quota("a/x", {}, { cpus: 2.5 }))).toContain("guaranteed cpus:4.5 together");
+    expect(refused(cluster, quota("a/x", {}, { cpus: 2.5 }))).toContain("guaranteed cpus:4.5 in total");
   });
 
   it("count once against the cluster's capacity", () => {

@@ -1,4 +1,4 @@
-// Chronos' REST API over the jobs. It answers with nothing, or with a reason in words.
+// Handlers for Chronos' REST API. As in Chronos, a successful write has no body and errors are plain text.
 import { json, type Reply } from "../../services/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../services/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
@@ -11,7 +11,7 @@ export function listJobs(jobs: RunningJobs): Reply {
   return json([...jobs.state().jobs.values()].map(showChronosJob));
 }
 
-/** Each word that is given must be in its field, in any case. */
+/** Every search parameter must match its field as a case-insensitive substring. */
 export function searchJobs(jobs: RunningJobs, { query }: ApiRequest): Reply {
   const wanted = (name: string): string => (query.get(name) ?? "").toLowerCase();
   const found = [...jobs.state().jobs.values()].filter(({ definition: { id, run } }) => {
@@ -21,7 +21,7 @@ export function searchJobs(jobs: RunningJobs, { query }: ApiRequest): Reply {
     return isAny && name.includes(wanted("name")) && command.includes(wanted("command"));
   });
   const invalid = ["offset", "limit"].find((name) => !/^\d*$/.test(wanted(name)));
-  if (invalid !== undefined) return text(400, `${invalid} must be a whole number`);
+  if (invalid !== undefined) return text(400, `${invalid} must be a non-negative integer`);
   const offset = Number(wanted("offset"));
   return json(found.slice(offset, offset + Number(wanted("limit") || found.length)).map(showChronosJob));
 }
@@ -49,8 +49,8 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
   const defined = await jobs.define(definition.value, "either");
   if (defined.ok) return DONE;
   const { error } = defined;
-  if (error.kind === "unknown-dependencies") return text(400, `there is no job ${error.ids.join(", ")}`);
-  return text(400, "its parents lead back to this job");
+  if (error.kind === "unknown-dependencies") return text(400, `job not found: ${error.ids.join(", ")}`);
+  return text(400, "parents would create a dependency cycle");
 }
 
 export async function runJob(jobs: RunningJobs, { named, query }: ApiRequest): Promise<Reply> {
@@ -59,7 +59,7 @@ export async function runJob(jobs: RunningJobs, { named, query }: ApiRequest): P
   return started.ok ? DONE : noJob(named.id);
 }
 
-/** At white space outside of quotes. */
+/** Splits at whitespace outside quotes. */
 function splitArguments(line: string): readonly string[] {
   const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
   return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
@@ -73,7 +73,7 @@ export async function deleteJob(jobs: RunningJobs, { named }: ApiRequest): Promi
   const removed = await jobs.remove(named.id ?? "", { stopRuns: true });
   if (removed.ok) return DONE;
   if (removed.error.kind !== "has-dependents") return noJob(named.id);
-  return text(400, `other jobs depend on it: ${removed.error.dependents.join(", ")}`);
+  return text(400, `other jobs depend on this job: ${removed.error.dependents.join(", ")}`);
 }
 
 export async function killTasks(jobs: RunningJobs, { named }: ApiRequest): Promise<Reply> {
@@ -83,7 +83,7 @@ export async function killTasks(jobs: RunningJobs, { named }: ApiRequest): Promi
   return DONE;
 }
 
-/** Arrows lead from a job to those that depend on it. */
+/** Returns the dependency graph in DOT format. Edges point from a job to its dependents. */
 export function showGraph(jobs: RunningJobs): Reply {
   const { jobs: all, dependents } = jobs.state();
   const nodes = [...all.keys()].map((id) => `  "${id}"`);
@@ -94,7 +94,7 @@ export function showGraph(jobs: RunningJobs): Reply {
 }
 
 function noJob(id = ""): Reply {
-  return text(404, `there is no job ${id}`);
+  return text(404, `job not found: ${id}`);
 }
 
 function text(status: number, words: string): Reply {

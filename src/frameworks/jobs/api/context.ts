@@ -1,14 +1,14 @@
-// What the paths of jobs need of the API that serves them.
+// The types that connect the jobs routes to the API server.
 import type { Reply } from "../../services/api/reply.ts";
 import type { ApiRequest } from "../../services/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
 
 export interface JobsApiContext {
-  /** Absent where this process is active, but its jobs have not begun. */
+  /** Undefined while this master leads but the jobs framework has not started yet. */
   readonly jobs?: RunningJobs;
 }
 
-/** A row of the API's table of routes. */
+/** An entry in the API's route table. */
 export interface JobsRoute {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly path: string;

@@ -1,4 +1,4 @@
-// Metronome's REST API over the jobs.
+// Handlers for Metronome's REST API.
 import { json, message, type Reply, refused } from "../../services/api/reply.ts";
 import { type ApiRequest, bodyOf, flag } from "../../services/api/request.ts";
 import { isObject } from "../../services/definitions/reader.ts";
@@ -31,7 +31,7 @@ export async function postJob(jobs: RunningJobs, request: ApiRequest): Promise<R
   return await define(jobs, request, definition.value, "create");
 }
 
-/** Without schedules in the body the job keeps its own: Metronome's clients send an empty list. */
+/** Keeps the existing schedules if the body has none, because Metronome's clients send an empty list. */
 export async function putJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   return await replace(jobs, request, (definition, before) => ({
     ...definition,
@@ -55,10 +55,10 @@ async function replace(
   if (!body.ok) return refused(body.error);
   const definition = readJob(isObject(body.value) ? { id, ...body.value } : body.value);
   if (!definition.ok) return refused(definition.error);
-  if (definition.value.id !== id) return invalid("/id", `is not ${id}, which the path names`);
+  if (definition.value.id !== id) return invalid("/id", `must match the id in the URL (${id})`);
   const next = merged(definition.value, before.definition);
   if (next.schedules.length > 0 && next.dependencies.length > 0)
-    return invalid("/dependencies", "a job has schedules or dependencies, not both");
+    return invalid("/dependencies", "a job cannot have both schedules and dependencies");
   return await define(jobs, request, next, "replace");
 }
 
@@ -111,7 +111,7 @@ export async function putSchedule(jobs: RunningJobs, request: ApiRequest): Promi
   if (!body.ok) return refused(body.error);
   const schedule = readSchedule(isObject(body.value) ? { id, ...body.value } : body.value);
   if (!schedule.ok) return refused(schedule.error);
-  if (schedule.value.id !== id) return invalid("/id", `is not ${id}, which the path names`);
+  if (schedule.value.id !== id) return invalid("/id", `must match the id in the URL (${id})`);
   return await reschedule(jobs, request, schedule.value, 200, (schedules) =>
     schedules.some((other) => other.id === id)
       ? schedules.map((other) => (other.id === id ? schedule.value : other))
@@ -140,7 +140,7 @@ async function reschedule(
   const schedules = change(before.schedules);
   if ("status" in schedules) return schedules;
   if (schedules.length > 0 && before.dependencies.length > 0)
-    return invalid("/dependencies", "a job has schedules or dependencies, not both");
+    return invalid("/dependencies", "a job cannot have both schedules and dependencies");
   const defined = await jobs.define({ ...before, schedules }, "replace");
   if (!defined.ok) return refusedBy(defined.error, request);
   if (schedule === undefined) return { status };
@@ -158,7 +158,7 @@ export async function postRun(jobs: RunningJobs, request: ApiRequest): Promise<R
   return started.ok ? runReply(jobs, request, started.value.id, 201) : refusedBy(started.error, request);
 }
 
-/** Those that have ended too, as long as they are remembered. */
+/** Also returns finished runs that are still in the history. */
 export function showOneRun(jobs: RunningJobs, request: ApiRequest): Reply {
   return runReply(jobs, request, request.named.run ?? "", 200);
 }
@@ -174,7 +174,7 @@ function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status:
   return hand?.run.jobId === idOf(request) ? json(showRun(hand), status) : noRun(request);
 }
 
-/** Runs of which nothing has a place yet. */
+/** Lists the runs that have not launched a task yet. */
 export function showQueue(jobs: RunningJobs): Reply {
   const { runs, waiting } = jobs.state();
   const queued = new Map<string, { readonly runId: string }[]>();
@@ -194,7 +194,7 @@ function shown(jobs: RunningJobs, job: Job, embed: ReadonlySet<string>): object 
   return showJob(jobs.state(), job, embed, (schedule) => jobs.next(job, schedule));
 }
 
-/** Null if one of them is unknown. */
+/** Returns null if any `embed` value is unknown. */
 function embedOf({ query }: ApiRequest): ReadonlySet<string> | null {
   const names = query.getAll("embed").flatMap((value) => value.split(","));
   return names.every((name) => EMBEDS.includes(name)) ? new Set(names) : null;
@@ -231,10 +231,10 @@ function refusedBy(refusal: JobRefusal, request: ApiRequest): Reply {
     case "runs":
       return message(409, "There are active job runs. Override with stopCurrentJobRuns=true");
     case "has-dependents":
-      return message(409, `Other jobs depend on it: ${refusal.dependents.join(", ")}`);
+      return message(409, `Other jobs depend on this job: ${refusal.dependents.join(", ")}`);
     case "unknown-dependencies":
-      return invalid("/dependencies", `there is no job ${refusal.ids.join(", ")}`);
+      return invalid("/dependencies", `job not found: ${refusal.ids.join(", ")}`);
     case "cycle":
-      return invalid("/dependencies", "they lead back to this job");
+      return invalid("/dependencies", "would create a dependency cycle");
   }
 }

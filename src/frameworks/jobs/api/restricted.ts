@@ -1,4 +1,4 @@
-// The jobs as one user may view and change them. A job is authorized like the service with the same path.
+// Wraps the jobs with one principal's permissions. A job is authorized like the service with the same path.
 import { pathOfJob } from "../../../contract/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
 import { needsOfJob } from "../../services/api/launch-needs.ts";
@@ -18,7 +18,7 @@ export class JobForbidden extends Error {
   }
 }
 
-/** Its changes reject with JobForbidden. */
+/** Write methods reject with JobForbidden if the principal lacks permission. */
 export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   const maySee = (id: string): boolean => rights.maySee(pathOfJob(id));
   const workOf = (id: string): Work | undefined => jobs.state().jobs.get(id)?.definition.run;

@@ -1,4 +1,4 @@
-// The paths of jobs: Metronome's, and Chronos' with and without its version.
+// The route table for jobs: Metronome's routes, and Chronos' with and without the `/v1` prefix.
 import { message } from "../../services/api/reply.ts";
 import * as chronos from "./chronos.ts";
 import type { JobsHandler, JobsRoute } from "./context.ts";
@@ -55,6 +55,8 @@ function routeOf([method, path, handle]: Row): JobsRoute {
     permission: method === "GET" ? "see" : "change",
     body: "any",
     handle: ({ jobs }, request) =>
-      jobs === undefined ? message(503, "The jobs have not begun here yet") : handle(jobs, request),
+      jobs === undefined
+        ? message(503, "The jobs framework has not started on this master yet")
+        : handle(jobs, request),
   };
 }

@@ -1,4 +1,5 @@
-// Jobs, schedules and runs as Metronome shows them. What only we have is there where it says something.
+// Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
+// their defaults.
 import type { Job, JobProgress, JobsState, Run, RunInHand, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/turn.ts";
@@ -6,7 +7,7 @@ import { showCron } from "../cron.ts";
 import { RESTART } from "../definitions/shape.ts";
 import type { JobDefinition, JobUcr, Restart, Schedule, Work } from "../definitions/types.ts";
 
-/** @param nextOf the next time of a schedule of this job, if it has one */
+/** @param nextOf returns a schedule's next run time, if it has one */
 export function showJob(
   state: JobsState,
   { definition, progress }: Job,
@@ -82,7 +83,7 @@ function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }:
   };
 }
 
-/** The newest first. */
+/** Newest first. */
 function endedRuns({ runs, runsOf }: JobsState, jobId: string): object {
   const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
   const ended = all.filter(({ run }) => run.end !== undefined);
@@ -143,7 +144,7 @@ function timeOrNull(ms: number | undefined): string | null {
   return ms === undefined ? null : timeText(ms);
 }
 
-/** `2016-07-15T13:02:59.735+0000` */
+/** Formats a time as `2016-07-15T13:02:59.735+0000`. */
 function timeText(ms: number): string {
   return new Date(ms).toISOString().replace("Z", "+0000");
 }

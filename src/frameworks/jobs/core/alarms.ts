@@ -1,4 +1,4 @@
-// What is due at its time.
+// Dispatches the timers (alarms) that are due.
 import { heapPop } from "../../../kernel/heap.ts";
 import { ALARMS_PER_TURN_MAX, LEFTOVERS_PER_TURN_MAX } from "./limits.ts";
 import type { Alarm, RunInHand } from "./model.ts";
@@ -8,7 +8,7 @@ import { runDue } from "./schedules.ts";
 import { isEarlier, setAlarm, type Turn } from "./turn.ts";
 import { giveUpTask } from "./updates.ts";
 
-/** Some at a time; if more are due, the next turn is to follow at once. */
+/** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(turn: Turn): void {
   const { alarms } = turn.state;
   for (let handled = 0; handled < ALARMS_PER_TURN_MAX; handled++) {

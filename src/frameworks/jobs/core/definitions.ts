@@ -1,4 +1,4 @@
-// Jobs as people define and remove them.
+// User operations on jobs: create, update, delete, start and stop.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { JobDefinition, Schedule, Work } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
@@ -32,7 +32,7 @@ export function defineJob(
   return ok(next);
 }
 
-/** A schedule whose times stay the same goes on from where it is; others begin now. */
+/** Returns each schedule's checkpoint. An unchanged schedule keeps its checkpoint; a new or changed one starts now. */
 function beginnings({ nowMs }: Turn, { schedules }: JobDefinition, before: Job | undefined) {
   return Object.fromEntries(
     schedules.map((schedule) => {
@@ -52,12 +52,12 @@ function hasSameTimes(a: Schedule, b: Schedule): boolean {
   return isSame && a.enabled === b.enabled;
 }
 
-/** An interval may begin at this very moment. */
+/** An interval's first occurrence can be exactly now. */
 function firstFrom({ interval }: Schedule, nowMs: number): number {
   return interval === undefined ? nowMs : nowMs - 1;
 }
 
-/** Into the state, in place of what had its id. */
+/** Adds or replaces the job in the state and updates the dependency index. */
 export function linkJob(state: JobsState, job: Job): void {
   const { id, dependencies } = job.definition;
   unlink(state, id);
@@ -101,7 +101,7 @@ export function removeJob(turn: Turn, id: string, stopRuns: boolean): Result<Job
   if (active.length > 0 && !stopRuns) return err({ kind: "runs" });
   unlink(state, id);
   kept.push({ kind: "job", id, value: undefined }, { kind: "progress", id, value: undefined });
-  for (const hand of active) stopRun(turn, hand, { outcome: "stopped", message: "its job was removed" });
+  for (const hand of active) stopRun(turn, hand, { outcome: "stopped", message: "the job was deleted" });
   for (const runId of [...(state.runsOf.get(id) ?? [])]) {
     if (state.runs.get(runId)?.run.end !== undefined) forgetRun(turn, runId);
   }
@@ -119,7 +119,7 @@ export function startJob(
   return ok(makeRun(turn, { ...job, definition }, { cause: { kind: "request" } }));
 }
 
-/** The shell gets them quoted: starting a job must not allow other commands. */
+/** Quotes the arguments for the shell, so that permission to start a job does not allow command injection. */
 function withArguments(work: Work, args: readonly string[]): Work {
   if (args.length === 0) return work;
   if (work.cmd === undefined) return { ...work, args: [...(work.args ?? []), ...args] };
@@ -139,6 +139,6 @@ export function stopRunOf(turn: Turn, jobId: string, runId: string): Result<Run,
   if (!turn.state.jobs.has(jobId)) return err({ kind: "no-job" });
   const hand = turn.state.runs.get(runId);
   if (hand?.run.jobId !== jobId) return err({ kind: "no-run" });
-  stopRun(turn, hand, { outcome: "stopped", message: "somebody stopped it" });
+  stopRun(turn, hand, { outcome: "stopped", message: "stopped by a user" });
   return ok(hand.run);
 }

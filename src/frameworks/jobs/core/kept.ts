@@ -1,10 +1,10 @@
-// What of the jobs outlives their process: one entry for each key of the store.
+// The persisted state of the jobs framework: one entry per store key.
 import type { JobDefinition } from "../definitions/types.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 
-/** An entry without a `value` is gone. */
+/** An entry whose `value` is undefined deletes its key. */
 export type Kept =
-  /** The id that the framework has. */
+  /** The framework id. */
   | { readonly kind: "framework"; readonly value: string | undefined }
   | { readonly kind: "job"; readonly id: string; readonly value: JobDefinition | undefined }
   | { readonly kind: "progress"; readonly id: string; readonly value: JobProgress | undefined }
@@ -22,7 +22,10 @@ export function keyOf(entry: Kept): string {
   return `${entry.kind}/${entry.id}`;
 }
 
-/** Undefined for keys that are none of these. @param value as `JSON.parse` gave it: only jobs write here */
+/**
+ * Returns undefined for an unknown key.
+ * @param value parsed JSON; it is not validated, because only this framework writes to the store
+ */
 export function entryOf(key: string, value: unknown): Kept | undefined {
   const [kind, id = "", index = ""] = key.split("/");
   switch (kind) {

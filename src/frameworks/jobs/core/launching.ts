@@ -1,5 +1,5 @@
-// Offers in, launches out: runs with a higher priority first, then the older ones; the tasks of a run spread over the offers.
-// A task is kept as launched before it is, so that whoever is active next asks what became of it.
+// Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
+// is persisted before it is launched, so that the next leader can reconcile it.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { OfferRest } from "../../services/parts.ts";
@@ -32,7 +32,7 @@ export function useOffers(turn: Turn, offers: readonly Offer[]): void {
   if (turn.state.waiting.size === 0) turn.actions.push({ kind: "suppress", roles: [] });
 }
 
-/** @returns whether there may be room for more than one turn launches */
+/** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(turn: Turn, open: readonly OfferInUse[]): boolean {
   let launches = 0;
   for (const hand of inOrder(turn)) {
@@ -56,7 +56,10 @@ function inOrder({ state }: Turn): readonly RunInHand[] {
   });
 }
 
-/** @param first the offer to try first @returns the one that was used; undefined if the task fits into none */
+/**
+ * @param first the index of the offer to try first
+ * @returns the index of the offer used, or undefined if the task fits none
+ */
 function launchNext(
   turn: Turn,
   hand: RunInHand,

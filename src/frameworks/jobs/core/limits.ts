@@ -1,30 +1,30 @@
-// Every bound of the jobs, with its unit.
+// The limits and timeouts of the jobs framework.
 
-/** Runs of a job that are remembered after their end, the succeeded and the failed ones each. */
+/** Finished runs retained per job. Successful and unsuccessful runs are counted separately. */
 export const ENDED_RUNS_MAX = 10;
-/** Tasks of one run. */
+/** Maximum tasks per run. */
 export const RUN_TASKS_MAX = 10_000;
-/** Tasks that one turn launches: what it keeps must go into one change of the store. */
+/** Maximum launches per step. A step's writes must fit into one store transaction. */
 export const LAUNCHES_PER_TURN_MAX = 400;
-/** Alarms that one turn handles, for the same reason. */
+/** Maximum alarms handled per step, for the same reason. */
 export const ALARMS_PER_TURN_MAX = 50;
-/** Missed runs that a schedule makes up for in one turn; the others follow. */
+/** Maximum missed runs that a schedule catches up on per step. The rest follow in later steps. */
 export const MADE_UP_PER_TURN_MAX = 20;
-/** Keys that nobody needs any more, deleted in one turn. */
+/** Maximum orphaned task keys deleted per step. */
 export const LEFTOVERS_PER_TURN_MAX = 500;
-/** A schedule that is dealt with further into the future than this was so by a clock that was wrong. Milliseconds. */
+/** A schedule checkpoint further in the future than this was written under a wrong clock, and is reset. */
 export const CLOCK_AHEAD_MS_MAX = 24 * 3_600_000;
-/** Longest sleep: a clock that was set is noticed by then. Milliseconds. */
+/** The longest timer delay, which bounds how long a wall clock change goes unnoticed. */
 export const SLEEP_MS_MAX = 10_000;
-/** A launch of which nothing is heard is asked about after this time, and again each time it has passed. Milliseconds. */
+/** The reconciliation interval for launches without a status update. */
 export const ASK_AGAIN_MS = 5_000;
-/** Runs that wait ask for offers again after this time: the last call may be lost. Milliseconds. */
+/** The interval at which REVIVE is repeated while runs are waiting, in case the call was lost. */
 export const REVIVE_AGAIN_MS = 60_000;
-/** A task whose agent cannot be reached is given up after this time. Milliseconds. */
+/** An unreachable task is considered lost after this time. */
 export const UNREACHABLE_MS_MAX = 5 * 60_000;
-/** Launches of one task that never reached an agent, without one that did: then something is wrong with the task. */
+/** A task fails after this many consecutive launches that never reached an agent. */
 export const LOST_LAUNCHES_MAX = 20;
-/** Patterns, time zones and the like that are read already; all of them are forgotten when there are more. */
+/** The capacity of each calendar cache. A full cache is cleared. */
 export const REMEMBERED_MAX = 20_000;
-/** How long offers are refused that nothing fits into; new runs ask for them again. Seconds. */
+/** The filter duration for declined offers. A new run revives offers. */
 export const DECLINE_SECONDS = 300;

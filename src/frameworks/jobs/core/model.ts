@@ -1,28 +1,28 @@
-// What the jobs know at one moment: the jobs, their runs, and the tasks of each. Records are kept in the store one by one and
-// never change in place; the maps around them do, and only the core changes them.
+// The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
+// The maps that hold them are mutable, and only the core modifies them.
 import type { JobDefinition, Work } from "../definitions/types.ts";
 
 export interface JobsState {
   frameworkId?: string;
   readonly jobs: Map<string, Job>;
   readonly runs: Map<string, RunInHand>;
-  /** The oldest first. Of jobs that are gone too, as long as something of theirs runs. */
+  /** Run ids by job, oldest first. Includes deleted jobs that still have active runs. */
   readonly runsOf: Map<string, Set<string>>;
-  /** Jobs that run when this one has succeeded. */
+  /** By job: the jobs that depend on it. */
   readonly dependents: Map<string, Set<string>>;
-  /** Runs with tasks that could start if they had a place. */
+  /** The runs that have tasks waiting for an offer. */
   readonly waiting: Set<string>;
-  /** That the framework has: all that runs have been made for. */
+  /** The framework's roles: every role that a run has needed. */
   readonly roles: Set<string>;
-  /** An alarm is set to ask for offers again. */
+  /** Whether an alarm is set to repeat REVIVE. */
   isReviving: boolean;
-  /** A heap: what is to be looked at when. What is no longer so is left out then. */
+  /** A min-heap by time. Obsolete alarms are ignored when they fire. */
   readonly alarms: Alarm[];
-  /** Launches whose fate is asked for: what the cluster says of them is worth waiting for. */
+  /** The ids of tasks that are reconciled until a status update arrives. */
   readonly unclear: Set<string>;
-  /** An alarm is set for them. */
+  /** Whether a reconciliation alarm is set. */
   isAsking: boolean;
-  /** Tasks whose keys in the store nobody needs any more. */
+  /** The tasks of deleted runs, whose store keys are still to be deleted. */
   readonly leftovers: { readonly runId: string; readonly index: number }[];
 }
 
@@ -31,11 +31,11 @@ export interface Job {
   readonly progress: JobProgress;
 }
 
-/** Changes with every run: kept apart from the definition. */
+/** Persisted separately from the definition, because it changes with every run. */
 export interface JobProgress {
-  /** By schedule: all its times up to this one are dealt with. They have had their run, or will not have one. */
+  /** The checkpoint of each schedule: every occurrence up to this time has been run or skipped. */
   readonly schedules: Readonly<Record<string, number>>;
-  /** Dependencies that have succeeded since its last run. */
+  /** The dependencies that have succeeded since the job's last run. */
   readonly met: readonly string[];
   readonly successCount: number;
   readonly failureCount: number;
@@ -43,20 +43,20 @@ export interface JobProgress {
   readonly lastFailureAt?: number;
 }
 
-/** Its moments are milliseconds of the wall clock, as all here. */
+/** One run of a job. All times in this file are wall clock milliseconds. */
 export interface Run {
-  /** The second in which it was made, and five letters. */
+  /** The creation timestamp in seconds, followed by five random characters. */
   readonly id: string;
   readonly jobId: string;
-  /** As the job had it then. */
+  /** The job's run spec when the run was created. */
   readonly work: Work;
   readonly createdAt: number;
   readonly cause: RunCause;
-  /** It has failed if nothing of it has a place by then. */
+  /** The run fails if no task has been launched by this time. */
   readonly launchBy: number;
-  /** Runs that it replaces: it begins when they have ended. */
+  /** The runs that this run replaces. It starts after they have finished. */
   readonly replaces?: readonly string[];
-  /** It was told to end; it has when its last task has. */
+  /** Set when the run is being stopped. It finishes when its last task has terminated. */
   readonly stopping?: Ending;
   readonly end?: Ending & { readonly at: number };
 }
@@ -71,30 +71,30 @@ export interface Ending {
   readonly message?: string;
 }
 
-/** A run and its tasks. */
+/** A run with its tasks and derived counters. */
 export interface RunInHand {
   run: Run;
-  /** By index. Those from `tasks.size` on have never begun. */
+  /** By index. Indexes from `tasks.size` on have never been launched. */
   readonly tasks: Map<number, Task>;
-  /** Of them, those that have been launched and not ended. */
+  /** The number of tasks that are launched and not terminal. */
   live: number;
-  /** Of them, those that will not begin again. */
+  /** The number of tasks that are terminal and will not be retried. */
   over: number;
   failed: number;
-  /** Indices that begin again, and may do so now. */
+  /** The indexes of tasks whose retry backoff has elapsed. */
   readonly ready: Set<number>;
 }
 
 export interface Task {
   readonly index: number;
-  /** The number at the end of its id. */
+  /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;
-  /** Attempts that count. */
+  /** The failed attempts that count toward the retry limit. */
   readonly failures: number;
-  /** Launches since the last one that arrived. */
+  /** The consecutive launches that never reached an agent. */
   readonly lost: number;
   readonly phase: TaskPhase;
-  /** Of the newest attempt. */
+  /** The Mesos task state of the latest attempt. */
   readonly state: string;
   readonly message?: string;
   readonly agentId: string;
@@ -102,13 +102,13 @@ export interface Task {
   readonly launchedAt: number;
   readonly startedAt?: number;
   readonly endedAt?: number;
-  /** Only `waiting`: not before. */
+  /** In phase `waiting`: the earliest time to retry. */
   readonly retryAt?: number;
-  /** Its agent cannot be reached since then. */
+  /** When the task's agent became unreachable. */
   readonly unreachableSince?: number;
 }
 
-/** `live`: launched, as far as is known; `waiting`: it begins again. */
+/** `live`: launched and not known to be terminal. `waiting`: to be retried. */
 export type TaskPhase = "live" | "waiting" | "succeeded" | "failed" | "stopped";
 
 export type Alarm =

@@ -1,4 +1,5 @@
-// What the core of the jobs needs of others: time, a calendar, a place for each task, the scheduler's connection and the store.
+// The interfaces of the jobs core: its dependencies (clock, calendar, task placement, scheduler connection, store) and
+// its API.
 
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
@@ -15,13 +16,13 @@ export interface JobsPorts extends RuntimePorts<Kept> {
 }
 
 export interface Calendar {
-  /** The first time of the schedule after that moment; undefined if there is none. */
+  /** Returns the first occurrence after `afterMs`, or undefined if there is none. */
   next(schedule: Schedule, afterMs: number): number | undefined;
-  /** The last one that is not after `beforeMs`, but after `afterMs`. */
+  /** Returns the last occurrence in the range (`afterMs`, `beforeMs`]. */
   last(schedule: Schedule, afterMs: number, beforeMs: number): number | undefined;
-  /** An interval without a start begins now. */
+  /** Sets the start of an interval that has none to `nowMs`. */
   begin(schedule: Schedule, nowMs: number): Schedule;
-  /** `20261224180000`: in UTC. */
+  /** Formats a UTC time as `20261224180000`. */
   stamp(ms: number): string;
 }
 
@@ -34,11 +35,11 @@ export interface TaskToPlace {
   readonly index: number;
   readonly attempt: number;
   readonly work: Work;
-  /** The time of its schedule, for a run that has one. */
+  /** The scheduled time, if a schedule triggered the run. */
   readonly scheduledAt?: number;
   /** When the run was created. */
   readonly createdAt?: number;
-  /** The job's label `owner`. */
+  /** The job's `owner` label. */
   readonly owner?: string | undefined;
 }
 
@@ -53,28 +54,28 @@ export type TaskPlacement =
 export type JobsInput =
   | { readonly kind: "subscribed"; readonly frameworkId: string }
   | { readonly kind: "offers"; readonly offers: readonly Offer[] }
-  /** To be acknowledged when the promise of `take` has resolved. */
+  /** Acknowledge the update after the promise from `take` has resolved. */
   | { readonly kind: "status"; readonly status: TaskStatus };
 
-/** The jobs while they are active. What is asked for resolves when it is kept. */
+/** The jobs core on the leading master. A write resolves after it has been persisted. */
 export interface RunningJobs {
-  /** Only to be read. */
+  /** Callers must not modify the result. */
   state(): JobsState;
   take(input: JobsInput): Promise<void>;
-  /** @param mode whether there may be one, must be one, or both are well */
+  /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "either" upserts */
   define(definition: JobDefinition, mode: "create" | "replace" | "either"): Promise<Result<Job, JobRefusal>>;
   remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRefusal>>;
   /** @param args appended to the command of this run */
   start(jobId: string, args?: readonly string[]): Promise<Result<Run, JobRefusal>>;
-  /** Counts as a run that has succeeded, also for the jobs that depend on it. */
+  /** Records a successful run without running anything, and triggers dependent jobs. */
   markSucceeded(jobId: string): Promise<Result<Job, JobRefusal>>;
-  /** Ended runs stay as they are. */
+  /** Does nothing if the run has finished. */
   stopRun(jobId: string, runId: string): Promise<Result<Run, JobRefusal>>;
   /** Records the request in the audit log with the write that follows from `act`, which calls one method of this object. */
   onBehalfOf<Value>(request: UserRequest, act: () => Value): Value;
-  /** When the schedule is due next; undefined if it is not any more. */
+  /** Returns the schedule's next run time, or undefined if it is disabled or exhausted. */
   next(job: Job, schedule: Schedule): number | undefined;
-  /** No timer runs and nothing leaves after it. */
+  /** Cancels the timer. Nothing is persisted or sent afterwards. */
   stop(cause?: Error): void;
 }
 

@@ -1,10 +1,10 @@
-// Asking the cluster what became of tasks: of all after each subscription, and of launches that nothing is heard of.
+// Task reconciliation: for all tasks after each subscription, and periodically for launches without a status update.
 import { ASK_AGAIN_MS } from "./limits.ts";
 import type { JobsState, Task } from "./model.ts";
 import { askForOffers, killTasks } from "./runs.ts";
 import { nameOfTask, setAlarm, type Turn, taskIdOf } from "./turn.ts";
 
-/** From now on something should be heard of it. */
+/** Reconciles the task periodically until a status update arrives. */
 export function awaitWord({ state, nowMs }: Pick<Turn, "state" | "nowMs">, taskId: string): void {
   state.unclear.add(taskId);
   if (state.isAsking) return;
@@ -12,7 +12,7 @@ export function awaitWord({ state, nowMs }: Pick<Turn, "state" | "nowMs">, taskI
   setAlarm(state, { at: nowMs + ASK_AGAIN_MS, kind: "ask-again" });
 }
 
-/** Earlier calls may be lost, and earlier offers are void. */
+/** Resends the framework's state, because earlier calls may have been lost and earlier offers are invalid. */
 export function onSubscribed(turn: Turn, frameworkId: string): void {
   const { state, kept, actions } = turn;
   if (state.frameworkId !== frameworkId) {
@@ -31,9 +31,9 @@ export function onSubscribed(turn: Turn, frameworkId: string): void {
     if (hand.run.stopping !== undefined) killTasks(turn, hand);
   }
   if (tasks.length > 0) actions.push({ kind: "reconcile", tasks });
-  // What else the cluster knows of: nobody here waits for it, and it is killed.
+  // Implicit reconciliation finds tasks that this framework does not know, which are then killed.
   actions.push({ kind: "reconcile", tasks: [] });
-  // One that was joined in the meantime may have got lost.
+  // A role update may have been lost while the framework was disconnected.
   actions.push({ kind: "roles", roles: [...state.roles] });
   if (state.waiting.size > 0) askForOffers(turn);
   else actions.push({ kind: "suppress", roles: [] });

@@ -1,4 +1,4 @@
-// The state out of what was kept.
+// Rebuilds the in-memory state from the store.
 import { linkJob } from "./definitions.ts";
 import type { Kept } from "./kept.ts";
 import type { JobsState, Run, RunInHand, Task } from "./model.ts";
@@ -41,7 +41,7 @@ function byAge(a: Run, b: Run): number {
   return a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1);
 }
 
-/** Of runs that are forgotten some tasks may be left. */
+/** A task whose run was deleted is queued for deletion. */
 function addTask(state: JobsState, { runId, index, value }: Extract<Kept, { kind: "task" }>, nowMs: number) {
   const hand = state.runs.get(runId);
   if (hand === undefined || value === undefined) state.leftovers.push({ runId, index });

@@ -1,5 +1,5 @@
-// The life of a run as a whole: it is made, told to end, ends, and is forgotten. What follows for the jobs that depend on it
-// is kept together with its end, so that nothing of it happens twice or not at all.
+// The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
+// atomically, so dependents are triggered exactly once.
 import { below } from "../../../kernel/random.ts";
 import type { Work } from "../definitions/types.ts";
 import { ENDED_RUNS_MAX, REVIVE_AGAIN_MS } from "./limits.ts";
@@ -12,7 +12,7 @@ const DRAWN_LETTERS = 5;
 
 export interface RunRequest {
   readonly cause: RunCause;
-  /** Not after it, whatever the job says. */
+  /** An upper bound for the launch deadline, in addition to the job's `maxLaunchDelay`. */
   readonly launchBy?: number;
   readonly replaces?: readonly string[];
 }
@@ -42,7 +42,7 @@ function newId({ state, ports, nowMs }: Turn): string {
   }
 }
 
-/** Into the state, with nothing of it launched. */
+/** Adds a run without tasks to the state. */
 export function addRun(state: JobsState, run: Run): RunInHand {
   const hand: RunInHand = { run, tasks: new Map(), live: 0, over: 0, failed: 0, ready: new Set() };
   state.runs.set(run.id, hand);
@@ -52,13 +52,13 @@ export function addRun(state: JobsState, run: Run): RunInHand {
   return hand;
 }
 
-/** Those that have not ended, the oldest first. */
+/** Returns the job's unfinished runs, oldest first. */
 export function activeRuns({ runs, runsOf }: JobsState, jobId: string): readonly RunInHand[] {
   const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []);
   return all.filter(({ run }) => run.end === undefined);
 }
 
-/** Asks for offers if there is something new to launch. */
+/** Updates the run's membership in `waiting`, and revives offers if it has just become launchable. */
 export function refreshWaiting(turn: Turn, hand: RunInHand): void {
   const { state } = turn;
   const { id } = hand.run;
@@ -70,7 +70,7 @@ export function refreshWaiting(turn: Turn, hand: RunInHand): void {
   }
 }
 
-/** It is left to none: another run may soon need it. */
+/** Roles are never removed, because another run may need them soon. */
 function joinRole({ state, actions }: Turn, role: string): void {
   if (state.roles.has(role)) return;
   state.roles.add(role);
@@ -99,7 +99,7 @@ function isActive({ runs }: JobsState, runId: string): boolean {
   return hand !== undefined && hand.run.end === undefined;
 }
 
-/** Its tasks are killed; it has ended when all of them have. */
+/** Kills the run's tasks. The run finishes when all of them have terminated. */
 export function stopRun(turn: Turn, hand: RunInHand, stopping: Ending): void {
   if (hand.run.end !== undefined || hand.run.stopping !== undefined) return;
   keepRun(turn, hand, { ...hand.run, stopping });
@@ -114,7 +114,7 @@ export function killTasks(turn: Turn, { run, tasks }: RunInHand): void {
   }
 }
 
-/** After each end of one of its tasks. */
+/** Call this whenever one of the run's tasks terminates. */
 export function endIfOver(turn: Turn, hand: RunInHand): void {
   const { run, live, over, failed } = hand;
   if (run.end !== undefined || live > 0) return;
@@ -125,7 +125,7 @@ export function endIfOver(turn: Turn, hand: RunInHand): void {
 function endingOf({ run, tasks }: RunInHand, failed: number): Ending {
   if (failed === 0) return { outcome: "succeeded" };
   const first = [...tasks.values()].find(({ phase }) => phase === "failed");
-  const which = run.work.instances === 1 ? "" : `${failed} of ${run.work.instances} tasks have failed; `;
+  const which = run.work.instances === 1 ? "" : `${failed} of ${run.work.instances} tasks failed; `;
   const of = which === "" ? "" : `task ${first?.index}: `;
   return { outcome: "failed", message: `${which}${of}${first?.message ?? first?.state ?? ""}` };
 }
@@ -175,7 +175,7 @@ function forgetOldest(turn: Turn, jobId: string): void {
   }
 }
 
-/** Its tasks' keys are deleted bit by bit: there may be more of them than one change takes. */
+/** Deletes the run. Its task keys are deleted in batches, because they may not fit into one transaction. */
 export function forgetRun(turn: Turn, runId: string): void {
   const { state, kept, nowMs } = turn;
   const hand = state.runs.get(runId);
@@ -190,14 +190,14 @@ export function forgetRun(turn: Turn, runId: string): void {
   if (hand.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "tidy" });
 }
 
-/** It was told that nobody waits for it any more. */
+/** Fails the run if it has launched no task by its launch deadline. */
 export function giveUpLaunch(turn: Turn, hand: RunInHand): void {
   if (hand.run.end !== undefined || hand.tasks.size > 0) return;
   const seconds = Math.round((hand.run.launchBy - hand.run.createdAt) / SECOND_MS);
-  stopRun(turn, hand, { outcome: "failed", message: `nothing of it had a place within ${seconds} s` });
+  stopRun(turn, hand, { outcome: "failed", message: `no task could be launched within ${seconds} s` });
 }
 
-/** An attempt is over, and with it the task, unless it may begin again. */
+/** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */
 export function endTask(turn: Turn, hand: RunInHand, task: Task): void {
   keepTask(turn, hand, task);
   turn.state.unclear.delete(taskIdOf(hand.run, task.index, task.attempt));

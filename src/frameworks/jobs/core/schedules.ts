@@ -1,5 +1,5 @@
-// Runs whose time has come. How far a schedule is dealt with is kept together with the runs that came of it: each of its times
-// has one run at the most, whoever is active, and however the clock was set.
+// Creates runs for due schedules. A schedule's checkpoint is persisted atomically with the runs it creates, so each
+// occurrence runs at most once, even across failovers and clock changes.
 import type { Schedule } from "../definitions/types.ts";
 import { CLOCK_AHEAD_MS_MAX, MADE_UP_PER_TURN_MAX } from "./limits.ts";
 import type { Job, JobsState } from "./model.ts";
@@ -9,7 +9,7 @@ import { keepProgress, setAlarm, type Turn } from "./turn.ts";
 
 const SECOND_MS = 1_000;
 
-/** Sets the alarm for its next time. */
+/** Sets the alarm for the schedule's next occurrence. */
 export function awaitNext(
   { state, ports }: { readonly state: JobsState; readonly ports: Pick<JobsPorts, "calendar"> },
   { definition, progress }: Job,
@@ -22,7 +22,7 @@ export function awaitNext(
     setAlarm(state, { at, kind: "schedule", jobId: definition.id, scheduleId: schedule.id });
 }
 
-/** An alarm of a schedule that has changed since finds nothing to do. */
+/** Does nothing for an obsolete alarm of a schedule that has changed. */
 export function runDue(turn: Turn, jobId: string, scheduleId: string): void {
   const job = turn.state.jobs.get(jobId);
   const schedule = job?.definition.schedules.find(({ id }) => id === scheduleId);
@@ -37,7 +37,7 @@ export function runDue(turn: Turn, jobId: string, scheduleId: string): void {
   awaitNext(turn, next, schedule);
 }
 
-/** Those that may still start, the oldest first. */
+/** Returns the due occurrences that are within their starting deadline, oldest first. */
 function dueTimes({ ports, nowMs }: Turn, schedule: Schedule, through: number): readonly number[] {
   const after = Math.max(through, nowMs - deadlineMs(schedule) - 1);
   if (schedule.missedRuns === "LATEST") {
@@ -53,7 +53,7 @@ function dueTimes({ ports, nowMs }: Turn, schedule: Schedule, through: number): 
   return due;
 }
 
-/** It was missed, and it is too late for it: the next time is looked for from the newest one that is so. */
+/** Advances the checkpoint past the occurrences that have missed their starting deadline. */
 function notStartable({ nowMs }: Turn, schedule: Schedule, through: number): number {
   return Math.max(through, nowMs - deadlineMs(schedule) - 1);
 }
@@ -70,7 +70,7 @@ function runOnce(turn: Turn, { definition }: Job, schedule: Schedule, at: number
   const others = activeRuns(turn.state, definition.id);
   if (others.length === 0 || schedule.concurrencyPolicy === "ALLOW") makeRun(turn, job, request);
   else if (schedule.concurrencyPolicy === "REPLACE") {
-    const message = "a newer run has taken its place";
+    const message = "replaced by a newer run";
     for (const hand of others) stopRun(turn, hand, { outcome: "stopped", message });
     const replaces = others.filter(({ run }) => run.end === undefined).map(({ run }) => run.id);
     makeRun(turn, job, { ...request, ...(replaces.length === 0 ? {} : { replaces }) });
@@ -78,8 +78,8 @@ function runOnce(turn: Turn, { definition }: Job, schedule: Schedule, at: number
 }
 
 /**
- * What a clock that ran far ahead had dealt with lies in the future: those times are still to come. Smaller steps back change
- * nothing, for the runs of that time have been.
+ * Resets checkpoints that a clock running far ahead left in the future, so that those occurrences still run. Smaller
+ * backward clock steps are ignored, so that recent runs are not repeated.
  */
 export function forgetWrongFuture(turn: Turn): void {
   for (const job of turn.state.jobs.values()) {

@@ -1,4 +1,4 @@
-// Brings the core to life: turns one after the other, for what comes in, for what people ask for, and for what is due.
+// Starts the jobs core, which processes scheduler events, API requests and alarms one step at a time.
 
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
@@ -15,7 +15,7 @@ import { forgetWrongFuture } from "./schedules.ts";
 import type { Turn } from "./turn.ts";
 import { takeStatus } from "./updates.ts";
 
-/** @param entries all that is in the store, in any order */
+/** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJobs {
   const { clock } = ports;
   const state = restore(entries, clock.wallMs(), ports);
@@ -26,7 +26,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
     },
   });
   let timer: Timer | undefined;
-  /** Before the first turn: what a wrong clock had dealt with is found by it. */
+  /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
 
   function takeTurn<Answer>(work: (turn: Turn) => Answer): Promise<Answer> {

@@ -1,4 +1,5 @@
-// One turn of the core: the state that it changes, and what it leaves to be kept and to be done after that.
+// One step of the jobs core: the state that it modifies, the entries to persist, and the scheduler calls to send
+// afterwards.
 import { heapPush } from "../../../kernel/heap.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import type { Work } from "../definitions/types.ts";
@@ -9,7 +10,7 @@ import type { JobsPorts } from "./ports.ts";
 export interface Turn {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
-  /** Milliseconds of the wall clock. */
+  /** Wall clock time. */
   readonly nowMs: number;
   readonly kept: Kept[];
   readonly actions: SchedulerAction[];
@@ -35,7 +36,7 @@ export function newState(): JobsState {
   };
 }
 
-/** Whose offers its tasks take. */
+/** Returns the role whose offers the run's tasks use. */
 export function roleOf({ role = ANY_ROLE }: Work): string {
   return role;
 }
@@ -61,7 +62,7 @@ export function keepRun({ kept }: Turn, hand: RunInHand, run: Run): void {
   kept.push({ kind: "run", id: run.id, value: run });
 }
 
-/** Counts what changes with it. */
+/** Persists the task and updates the run's counters. */
 export function keepTask(turn: Turn, hand: RunInHand, task: Task): void {
   setTask(hand, task, turn.nowMs);
   turn.kept.push({ kind: "task", runId: hand.run.id, index: task.index, value: task });

@@ -1,4 +1,5 @@
-// What the cluster says of tasks. What runs and should not is killed; what has ended begins again where the job allows it.
+// Handles task status updates: kills tasks that should not be running, and retries failed tasks according to the
+// restart policy.
 import type { TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Restart, Work } from "../definitions/types.ts";
@@ -9,7 +10,7 @@ import { keepTask, nameOfTask, setAlarm, type Turn, taskIdOf } from "./turn.ts";
 
 const SECOND_MS = 1_000;
 
-/** The agent or the cluster ended it, not the task itself. */
+/** Terminal states caused by the agent or the cluster rather than by the task. */
 const LOST_STATES: ReadonlySet<string> = new Set([
   "TASK_LOST",
   "TASK_DROPPED",
@@ -36,7 +37,7 @@ export function takeStatus(turn: Turn, status: TaskStatus): void {
   }
 }
 
-/** Only the newest attempt counts, and only while it is thought to run. */
+/** Matches only the latest attempt, and only while it is live. */
 function findTask({ state }: Turn, taskId: string): { hand: RunInHand; task: Task } | undefined {
   const name = nameOfTask(taskId);
   const hand = name && state.runs.get(name.runId);
@@ -64,20 +65,20 @@ function loseSight(turn: Turn, hand: RunInHand, task: Task): void {
   awaitReturn(turn.state, hand, lost);
 }
 
-/** Sets the alarm for when it is given up, if its agent cannot be reached. */
+/** Sets the unreachable timeout if the task is unreachable. */
 export function awaitReturn(state: JobsState, { run }: RunInHand, { index, unreachableSince }: Task): void {
   if (unreachableSince === undefined) return;
   const at = unreachableSince + UNREACHABLE_MS_MAX;
   setAlarm(state, { at, kind: "unreachable", runId: run.id, index });
 }
 
-/** Its agent has been away for too long. If the task comes back it is killed. */
+/** Marks the task as lost after the unreachable timeout. It is killed if it reappears. */
 export function giveUpTask(turn: Turn, hand: RunInHand, task: Task): void {
   const { phase, unreachableSince } = task;
   if (phase !== "live" || unreachableSince === undefined) return;
   if (turn.nowMs < unreachableSince + UNREACHABLE_MS_MAX) return;
   const minutes = Math.round(UNREACHABLE_MS_MAX / 60 / SECOND_MS);
-  const message = `its agent could not be reached for ${minutes} min`;
+  const message = `the agent was unreachable for ${minutes} min`;
   endAttempt(turn, hand, task, {
     task_id: { value: taskIdOf(hand.run, task.index, task.attempt) },
     state: "TASK_LOST",
@@ -98,7 +99,7 @@ function endAttempt(turn: Turn, hand: RunInHand, task: Task, status: TaskStatus)
 
 function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: Work): string | undefined {
   if (reason !== "REASON_MAX_COMPLETION_TIME_REACHED") return message;
-  return `it ran for longer than its limit of ${timeLimitSeconds} s`;
+  return `the task exceeded its time limit of ${timeLimitSeconds} s`;
 }
 
 function afterFailure({ nowMs }: Turn, { run }: RunInHand, task: Task, status: TaskStatus): Task {
@@ -114,7 +115,7 @@ function afterFailure({ nowMs }: Turn, { run }: RunInHand, task: Task, status: T
   return { ...task, failures, lost: 0, phase: "waiting", retryAt };
 }
 
-/** The launch was lost on its way, or its agent did not take it: nothing of the task has run. */
+/** Whether the launch was lost or rejected by the agent, so that the task never ran. */
 function hasNotBegun({ startedAt }: Task, { state, reason }: TaskStatus): boolean {
   if (startedAt !== undefined) return false;
   return state === "TASK_UNKNOWN" || state === "TASK_DROPPED" || reason === "REASON_INVALID_OFFERS";

@@ -1,4 +1,4 @@
-// The fields of a Chronos job. As in Chronos, numbers and booleans may be strings, and strings may be numbers.
+// The schema of a Chronos job. As in Chronos, numbers and booleans may be strings, and strings may be numbers.
 import {
   fail,
   flag,
@@ -44,7 +44,7 @@ const boolean = converted(flag, (json) =>
 );
 const pairs = withDefault(list(object({ key: required(string), value: required(string) })), []);
 
-/** Chronos computes it; input has no effect there either. */
+/** A field that Chronos computes. It is ignored on input, as in Chronos. */
 const readOnly = optional<true>({ read: () => true });
 
 /** Only the default value is accepted. */

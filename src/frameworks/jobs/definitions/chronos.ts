@@ -1,4 +1,4 @@
-// Chronos' jobs: converted to our definitions, and ours shown in its format.
+// Converts Chronos jobs to job definitions, and renders job definitions in Chronos' format.
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { isSameValue } from "../../services/core/same-value.ts";
 import { detailsOf, isObject, newNotes } from "../../services/definitions/reader.ts";
@@ -12,7 +12,7 @@ import { RESTART } from "./shape.ts";
 import type { JobDefinition, JobNetwork, Schedule, Work } from "./types.ts";
 
 const SCHEDULE_ID = "default";
-/** Of fields that are called otherwise in our jobs. */
+/** Maps validation error paths to Chronos' field names. */
 const OWN_NAMES: Readonly<Record<string, string>> = {
   "/schedules(0)/interval": "schedule",
   "/schedules(0)/timezone": "scheduleTimeZone",
@@ -21,10 +21,13 @@ const OWN_NAMES: Readonly<Record<string, string>> = {
 };
 const OPERATORS = { IS: "EQUALS", LIKE: "LIKE", UNLIKE: "UNLIKE" } as const;
 const LAUNCH_DELAY_SECONDS = 3_600;
-/** Chronos has no way to say "unlimited". */
+/** Chronos cannot express unlimited retries. */
 const RETRIES_UNLIMITED = 2 ** 31 - 1;
 
-/** @param before the job of that name, if there is one @returns an error message that names the fields */
+/**
+ * @param findExisting returns the stored job with that name, if any
+ * @returns the definition, or an error message that names the invalid fields
+ */
 export function readChronosJob(
   json: unknown,
   before: (name: string) => JobDefinition | undefined = () => undefined,
@@ -42,7 +45,7 @@ export function readChronosJob(
 }
 
 function conflictIn({ container, disabled, parents, schedule }: ChronosJob): string | undefined {
-  if (parents.length > 0 && (schedule ?? "") !== "") return "a job has schedule or parents, not both";
+  if (parents.length > 0 && (schedule ?? "") !== "") return "a job cannot have both schedule and parents";
   if (parents.length > 0 && disabled) return "disabled is only for jobs with a schedule";
   if (container?.type === "MESOS" && container.parameters.length > 0)
     return "container/parameters needs the container type DOCKER";
@@ -52,8 +55,8 @@ function conflictIn({ container, disabled, parents, schedule }: ChronosJob): str
 }
 
 /**
- * Applies only what differs from the stored job's GET response. So a job keeps what Chronos' format cannot express: cron
- * expressions, secrets, GPUs, instances.
+ * Applies only the fields that differ from the stored job's GET response. This preserves settings that Chronos' format
+ * cannot express: cron expressions, secrets, GPUs and instances.
  */
 function updated(stored: JobDefinition, posted: JobDefinition): JobDefinition {
   const shown = chronosJob.read(
@@ -104,7 +107,7 @@ function definitionOf(job: ChronosJob): JobDefinition {
   };
 }
 
-/** A time zone overrides the offset of the start. Without a schedule Chronos runs the job once, now. */
+/** `scheduleTimeZone` overrides the start's UTC offset. Without a schedule, Chronos runs the job once, immediately. */
 function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent }: ChronosJob): Schedule {
   const [times, start = "", ...period] = (schedule ?? "R1//PT24H").split("/");
   const local = scheduleTimeZone === "" ? start : start.replace(/(T.*?)(Z|[+-][\d:]+)$/, "$1");
@@ -123,7 +126,7 @@ function secondsOf(period: string): number {
   return Math.max(1, Math.round(periodMs(period) / 1_000));
 }
 
-/** Chronos downloads a command that is a URL, and runs that file. */
+/** If the command is a URL, Chronos downloads the file and runs it. */
 function withFetchedCommand(job: ChronosJob): ChronosJob {
   const name = /^(?:https?|ftps?):\/\/\S+\/([^\s/?#'"]+)$/.exec(job.command)?.[1];
   if (name === undefined) return job;
@@ -153,7 +156,7 @@ function workOf(job: ChronosJob): Work {
   };
 }
 
-/** Chronos' list of jobs has each file in both fields. */
+/** Deduplicates URIs, because Chronos' job list returns each one in both `fetch` and `uris`. */
 function artifactsOf({ fetch, uris }: ChronosJob): Work["artifacts"] {
   const fetched = new Set(fetch.map(({ uri }) => uri));
   return [

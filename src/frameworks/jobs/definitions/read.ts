@@ -1,4 +1,4 @@
-// JSON as people bring it becomes a job or a schedule, or a refusal that names all that is wrong with it.
+// Parses and validates job and schedule JSON. A rejection lists all validation errors.
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
@@ -9,23 +9,23 @@ import { problemsOfJob, problemsOfSchedule } from "./rules.ts";
 import { wholeJob, wholeSchedule } from "./shape.ts";
 import type { JobDefinition, Schedule } from "./types.ts";
 
-/** In the place of the reader's names for what is wrong. */
+/** Readable messages for the JSON reader's error keys. */
 const WORDS: Readonly<Record<string, string>> = {
-  "error.expected.jsarray": "is no list",
-  "error.expected.jsboolean": "is neither true nor false",
-  "error.expected.jsnumber": "is no number",
-  "error.expected.int": "is no whole number",
-  "error.expected.jsobject": "is no object",
-  "error.expected.jsstring": "is no text",
+  "error.expected.jsarray": "must be an array",
+  "error.expected.jsboolean": "must be a boolean",
+  "error.expected.jsnumber": "must be a number",
+  "error.expected.int": "must be an integer",
+  "error.expected.jsobject": "must be an object",
+  "error.expected.jsstring": "must be a string",
   "error.max": "is too large",
   "error.maxLength": "is too long",
   "error.min": "is too small",
   "error.minLength": "is too short",
-  "error.pattern": "has characters that are not allowed here",
-  "error.unknown.enum.literal": "is none of the values that there are",
+  "error.pattern": "contains invalid characters",
+  "error.unknown.enum.literal": "is not one of the allowed values",
 };
 
-/** What is shown of jobs beside their definition: people send back what they got. */
+/** Response-only fields. They are ignored on input, because clients send GET responses back. */
 const SHOWN_ONLY: ReadonlySet<string> = new Set([
   "activeRuns",
   "cronText",
@@ -70,7 +70,7 @@ export function unknownOf({ unknown }: Notes): readonly Detail[] {
   const slips = unknown.filter(({ name }) => !SHOWN_ONLY.has(name));
   return ignoredOf(slips).map(({ path, nearest, reason }) => {
     if (reason !== undefined) return { path, errors: [reason] };
-    const hint = nearest === undefined ? "" : `; ${nearest} is`;
-    return { path, errors: [`is no field that there is${hint}`] };
+    const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
+    return { path, errors: [`is not a known field${hint}`] };
   });
 }

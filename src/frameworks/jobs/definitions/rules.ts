@@ -1,4 +1,4 @@
-// What must hold between the fields of a job.
+// Cross-field validation rules for jobs and schedules.
 import { problemOfRole } from "../../../contract/role-names.ts";
 import { isExpression } from "../../services/definitions/common-rules.ts";
 import type { Detail } from "../../services/definitions/refusal.ts";
@@ -12,14 +12,10 @@ const OF_WORK: readonly Rule<Work>[] = [
   [
     "",
     ({ cmd, args = [], docker, ucr }) => (cmd ?? docker ?? ucr) === undefined && args.length === 0,
-    "says nothing to run: give cmd, args, docker or ucr",
+    "must specify cmd, args, docker or ucr",
   ],
-  ["", ({ cmd, args = [] }) => cmd !== undefined && args.length > 0, "has cmd and args: give one of them"],
-  [
-    "",
-    ({ docker, ucr }) => docker !== undefined && ucr !== undefined,
-    "has docker and ucr: give one of them",
-  ],
+  ["", ({ cmd, args = [] }) => cmd !== undefined && args.length > 0, "cannot specify both cmd and args"],
+  ["", ({ docker, ucr }) => docker !== undefined && ucr !== undefined, "cannot specify both docker and ucr"],
   ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
   ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
   [
@@ -31,23 +27,23 @@ const OF_WORK: readonly Rule<Work>[] = [
   [
     "/networks",
     ({ networks }) => networks.some(({ mode, name }) => (mode === "container") !== (name !== undefined)),
-    "a network of the mode container has a name, and no other has one",
+    "name is required for mode container and not allowed for other modes",
   ],
   [
     "/networks",
     ({ networks }) => networks.length > 1 && networks.some(({ mode }) => mode !== "container"),
-    "host and container/bridge stand alone",
+    "host and container/bridge cannot be combined with other networks",
   ],
   [
     "/networks",
     ({ networks }) => new Set(networks.map(({ name }) => name)).size < networks.length,
-    "two of them have the same name",
+    "network names must be unique",
   ],
   [
     "/volumes",
     ({ volumes }) =>
       volumes.some(({ hostPath, secret }) => (hostPath === undefined) === (secret === undefined)),
-    "each has either hostPath or secret",
+    "each volume must specify exactly one of hostPath and secret",
   ],
   [
     "/secrets",
@@ -58,7 +54,7 @@ const OF_WORK: readonly Rule<Work>[] = [
       const all = [...used, ...volumes.map(({ secret }) => secret)];
       return all.some((name) => name !== undefined && !Object.hasOwn(secrets, name));
     },
-    "env or volumes name a secret that is not there",
+    "env or volumes refer to an undefined secret",
   ],
 ];
 
@@ -71,26 +67,26 @@ const OF_SCHEDULES: readonly Rule<Schedule>[] = [
   [
     "",
     ({ cron, cronText = cron, interval }) => (cronText === undefined) === (interval === undefined),
-    "has either cron or interval",
+    "must specify exactly one of cron and interval",
   ],
   [
     "/interval",
     ({ interval }) => interval !== undefined && readInterval(interval) === undefined,
-    "is no repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
+    "must be an ISO 8601 repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
   ],
-  ["/timezone", ({ timezone }) => !isTimeZone(timezone), "is no time zone of the IANA database"],
+  ["/timezone", ({ timezone }) => !isTimeZone(timezone), "must be an IANA time zone"],
 ];
 
 const OF_JOBS: readonly Rule<JobDefinition>[] = [
   [
     "/dependencies",
     ({ dependencies, schedules }) => dependencies.length > 0 && schedules.length > 0,
-    "a job has schedules or dependencies, not both",
+    "a job cannot have both schedules and dependencies",
   ],
   [
     "/schedules",
     ({ schedules }) => new Set(schedules.map(({ id }) => id)).size < schedules.length,
-    "two of them have the same id",
+    "schedule ids must be unique",
   ],
 ];
 

@@ -1,4 +1,4 @@
-// The type of jobs: Metronome's fields with their bounds and defaults, and our own.
+// The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
 import {
   dictionary,
   fail,
@@ -32,9 +32,9 @@ import type {
   Work,
 } from "./types.ts";
 
-/** Names of tasks begin with it, and have 255 characters. */
+/** Task ids start with the job id and are limited to 255 characters. */
 const ID_CHARACTERS_MAX = 200;
-/** Chronos' names, which include Metronome's: each API returns the other's jobs. */
+/** Chronos' name syntax, a superset of Metronome's, because both APIs serve the same jobs. */
 const ID = /^(?!\.+$)[\w.-]+$/;
 
 export const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) => ID.test(value) });
@@ -67,7 +67,7 @@ const schedule: Reader<Schedule> = {
   },
 };
 
-/** What a restart has that says nothing but its policy. */
+/** The default restart settings. */
 export const RESTART = {
   policy: "NEVER",
   backoffSeconds: 1,
@@ -125,7 +125,7 @@ const volume = object<JobVolume>({
 
 const operator: Reader<JobConstraint["operator"]> = {
   read(json, path, notes) {
-    // Metronome's older name for it.
+    // `EQ` is Metronome's older name for `IS`.
     return json === "EQ" ? "IS" : oneOf("IS", "LIKE", "UNLIKE").read(json, path, notes);
   },
 };

@@ -1,13 +1,13 @@
-// What a job is, as people write it: Metronome's fields, and those that it does not have. Chronos' jobs become these.
+// The job definition: Metronome's fields plus Tepui's extensions. Chronos jobs are converted to these types.
 import type { EnvVarValueOrSecret, KVLabels, Secrets } from "../../services/definitions/types.ts";
 
-/** All that has a default is filled in. */
+/** A job with all defaults filled in. */
 export interface JobDefinition {
   /** Letters, digits, dots, dashes and underscores. */
   readonly id: string;
   readonly description?: string;
   readonly labels: KVLabels;
-  /** It runs each time when all of these have succeeded since. Not together with schedules. */
+  /** The job runs whenever all of these have succeeded since its last run. Mutually exclusive with `schedules`. */
   readonly dependencies: readonly JobDependency[];
   readonly schedules: readonly Schedule[];
   readonly run: Work;
@@ -20,17 +20,17 @@ export interface JobDependency {
 export interface Schedule {
   readonly id: string;
   /**
-   * Five fields in croner's syntax, which every release evaluates alike: either day field may match, unless the day of week
-   * starts with `+`. Absent if there is an `interval`, or if five fields cannot express `cronText`.
+   * Five fields in croner's syntax, which all releases evaluate the same way: either day field may match, unless the
+   * day of week starts with `+`. Absent if there is an `interval`, or if five fields cannot express `cronText`.
    */
   readonly cron?: string;
   /** The expression as the user wrote it, if that differs from `cron`. */
   readonly cronText?: string;
-  /** ISO 8601, `R[times]/[start]/period`, as Chronos has it. */
+  /** An ISO 8601 repeating interval, `R[times]/[start]/period`, as in Chronos. */
   readonly interval?: string;
-  /** Of the IANA database. */
+  /** An IANA time zone name. */
   readonly timezone: string;
-  /** A run that could not start by then is not started any more. */
+  /** A run that cannot start within this time of its scheduled time is skipped. */
   readonly startingDeadlineSeconds: number;
   readonly concurrencyPolicy: ConcurrencyPolicy;
   readonly enabled: boolean;
@@ -40,18 +40,18 @@ export interface Schedule {
 /** If a cron expression restricts day of month and day of week: Metronome requires both to match, crontab either. */
 export type DayMatch = "BOTH" | "EITHER";
 
-/** What becomes of a run whose time has come while another of its job is under way: both, the older one, the newer one. */
+/** How to handle a due run while another run of the job is active: run both, skip the new run, or stop the old run. */
 export type ConcurrencyPolicy = "ALLOW" | "FORBID" | "REPLACE";
 
-/** Of those that were missed within their starting deadline: one run in place of all, or each. */
+/** How to catch up on missed runs within their starting deadline: run only the latest, or all of them. */
 export type MissedRuns = "LATEST" | "ALL";
 
-/** What a run does. */
+/** The specification of a job's runs: Metronome's `run` object. */
 export interface Work {
   readonly cmd?: string;
   readonly args?: readonly string[];
   readonly cpus: number;
-  /** Megabytes, as disk. */
+  /** `mem` and `disk` are in megabytes. */
   readonly mem: number;
   readonly disk: number;
   readonly gpus: number;
@@ -64,30 +64,33 @@ export interface Work {
   readonly networks: readonly JobNetwork[];
   readonly volumes: readonly JobVolume[];
   readonly placement: { readonly constraints: readonly JobConstraint[] };
-  /** Seconds from the run's making: if nothing of it has a place by then, it has failed. */
+  /** The run fails if no task is launched within this many seconds of its creation. */
   readonly maxLaunchDelay: number;
   readonly taskKillGracePeriodSeconds?: number;
   readonly restart: Restart;
-  /** So many tasks, each with an index from 0. */
+  /** The number of tasks. Their indexes start at 0. */
   readonly instances: number;
-  /** So many of them at once at the most. Default: all. */
+  /** The maximum number of concurrent tasks. Default: all. */
   readonly parallel?: number;
-  /** Each task is killed after so long, and has failed. */
+  /** A task that runs longer is killed and counts as failed. */
   readonly timeLimitSeconds?: number;
-  /** Of runs that wait, those with the higher one come first. */
+  /** Waiting runs with a higher priority are launched first. */
   readonly priority: number;
-  /** Whose offers its tasks take. Default: `*`. */
+  /** The role whose offers the tasks use. Default: `*`. */
   readonly role?: string;
 }
 
 export interface Restart {
-  /** `NEVER`: what has begun does not begin again, whatever ends it. */
+  /** `NEVER`: a task that has started is not restarted, even if its agent is lost. */
   readonly policy: "NEVER" | "ON_FAILURE";
-  /** From the run's making: later failures are final. */
+  /** Failures later than this after the run's creation are not retried. */
   readonly activeDeadlineSeconds?: number;
-  /** Of each task. Those that its agent lost do not count. Default: no end. */
+  /** The retry limit per task. Lost tasks do not count. Default: unlimited. */
   readonly retries?: number;
-  /** Before the first retry; each further one waits `backoffFactor` times as long, up to `maxBackoffSeconds`. */
+  /**
+   * The delay before the first retry. It is multiplied by `backoffFactor` for each further retry, up to
+   * `maxBackoffSeconds`.
+   */
   readonly backoffSeconds: number;
   readonly backoffFactor: number;
   readonly maxBackoffSeconds: number;

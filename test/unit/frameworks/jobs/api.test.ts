@@ -1,4 +1,4 @@
-// Metronome's and Chronos' paths, as their clients call them.
+// Metronome's and Chronos' REST APIs, called as their clients call them.
 import { beforeEach, expect, it } from "vitest";
 import { JOB_ROUTES } from "../../../../src/frameworks/jobs/api/routes.ts";
 import { JobsWorld } from "./world.ts";
@@ -49,7 +49,7 @@ async function call(method: string, url: string, body?: unknown) {
   return { status, body: content?.kind === "json" ? JSON.parse(JSON.stringify(content.value)) : undefined };
 }
 
-it("takes and shows Metronome's jobs", async () => {
+it("creates and returns Metronome jobs", async () => {
   const created = await call("POST", "/v1/jobs", METRONOME);
   expect(created.status).toBe(201);
   expect(created.body).toMatchObject({
@@ -69,7 +69,7 @@ it("takes and shows Metronome's jobs", async () => {
   expect((await call("GET", "/v1/jobs/nope")).status).toBe(404);
 });
 
-it("names each field that is wrong", async () => {
+it("reports every invalid field", async () => {
   const { status, body } = await call("POST", "/v1/jobs", {
     id: "/not/valid",
     run: { cmd: "x", mem: 0, cpu: 2 },
@@ -86,7 +86,7 @@ it("names each field that is wrong", async () => {
   expect((await call("GET", "/v1/jobs")).body).toEqual([]);
 });
 
-it("has schedules of a job, which a change of the job leaves as they are", async () => {
+it("manages a job's schedules and preserves them when the job is updated", async () => {
   await call("POST", "/v1/jobs", METRONOME);
   const path = `/v1/jobs/${METRONOME.id}`;
   const created = await call("POST", `${path}/schedules`, EVERY_MINUTE);
@@ -103,7 +103,7 @@ it("has schedules of a job, which a change of the job leaves as they are", async
   expect((await call("DELETE", `${path}/schedules/everyminute`)).status).toBe(404);
 });
 
-it("starts, shows and stops runs", async () => {
+it("starts, returns and stops runs", async () => {
   await call("POST", "/v1/jobs", METRONOME);
   const path = `/v1/jobs/${METRONOME.id}`;
   const started = await call("POST", `${path}/runs`);
@@ -121,7 +121,7 @@ it("starts, shows and stops runs", async () => {
   expect((await call("GET", `${path}?embed=nothing`)).status).toBe(400);
 });
 
-it("takes and shows Chronos' jobs", async () => {
+it("creates and returns Chronos jobs", async () => {
   const scheduled = {
     name: "SAMPLE_JOB1",
     schedule: "R10/2026-03-01T00:10:00Z/PT1H",
@@ -153,6 +153,6 @@ it("takes and shows Chronos' jobs", async () => {
   expect((await call("GET", "/v1/jobs/child?embed=activeRuns")).body.activeRuns).toHaveLength(1);
   expect(await call("POST", "/v1/scheduler/iso8601", { ...scheduled, schedule: "R/soon/PT1H" })).toEqual({
     status: 400,
-    body: "schedule is no repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
+    body: "schedule must be an ISO 8601 repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
   });
 });

@@ -1,4 +1,4 @@
-// Times of schedules on days on which clocks are turned, and repeating intervals.
+// Schedule times across daylight saving transitions, and repeating intervals.
 import { describe, expect, it } from "vitest";
 import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
 import type { Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
@@ -17,10 +17,10 @@ function times(when: Pick<Schedule, "cron" | "interval">, timezone: string, from
   return found;
 }
 
-describe("cron where clocks are turned (Berlin: 2026-03-29 02:00 → 03:00, 2026-10-25 03:00 → 02:00)", () => {
+describe("cron across DST transitions (Berlin: 2026-03-29 02:00 → 03:00, 2026-10-25 03:00 → 02:00)", () => {
   const [spring, autumn, zone] = ["2026-03-28T23:30Z", "2026-10-24T22:30Z", "Europe/Berlin"];
 
-  it("runs every hour once, those that are shown twice and none for the one that is skipped", () => {
+  it("runs an hourly schedule twice in the repeated hour and not in the skipped hour", () => {
     expect(times({ cron: "0 * * * *" }, zone, spring, 3)).toEqual([
       "03-29T00:00",
       "03-29T01:00",
@@ -39,7 +39,7 @@ describe("cron where clocks are turned (Berlin: 2026-03-29 02:00 → 03:00, 2026
     ]);
   });
 
-  it("runs at a time of day once a day", () => {
+  it("runs a daily schedule once per day", () => {
     const cron = "30 2 * * *";
     expect(times({ cron }, zone, "2026-03-27T23:30Z", 3)).toEqual([
       "03-28T01:30",
@@ -58,7 +58,7 @@ describe("cron where clocks are turned (Berlin: 2026-03-29 02:00 → 03:00, 2026
     ]);
   });
 
-  it("is right where clocks are turned by half an hour, and for dates far away", () => {
+  it("handles half-hour transitions and distant dates", () => {
     const cron = "15 * * * *";
     expect(times({ cron }, "Australia/Lord_Howe", "2026-04-04T13:30Z", 3)).toEqual([
       "04-04T14:15",
@@ -69,7 +69,7 @@ describe("cron where clocks are turned (Berlin: 2026-03-29 02:00 → 03:00, 2026
     expect(times({ cron: "0 0 30 2 *" }, "UTC", spring, 1)).toEqual(["none"]);
   });
 
-  it("finds the last time before a moment", () => {
+  it("finds the last occurrence before a given time", () => {
     const schedule = { cron: "0 3 * * *", timezone: "UTC" } as Schedule;
     const [from, to] = [Date.parse("2026-01-01T00:00Z"), Date.parse("2026-02-03T02:59Z")];
     expect(calendar.last(schedule, from, to)).toBe(Date.parse("2026-02-02T03:00Z"));
@@ -78,7 +78,7 @@ describe("cron where clocks are turned (Berlin: 2026-03-29 02:00 → 03:00, 2026
 });
 
 describe("repeating intervals", () => {
-  it("come so often, counted from the start", () => {
+  it("repeat the given number of times from the start", () => {
     const interval = "R3/2026-01-31T10:00:00Z/P1M";
     expect(times({ interval }, "UTC", "2026-01-01T00:00Z", 4)).toEqual([
       "01-31T10:00",
@@ -88,7 +88,7 @@ describe("repeating intervals", () => {
     ]);
   });
 
-  it("keep the time of day of their zone, or their own distance", () => {
+  it("keep the local time of day for calendar periods, and the elapsed time for exact periods", () => {
     const from = "2026-03-28T12:00Z";
     const local = "R/2026-01-01T10:00:00/P1D";
     expect(times({ interval: local }, "Europe/Berlin", from, 2)).toEqual(["03-29T08:00", "03-30T08:00"]);

@@ -1,4 +1,4 @@
-// What the jobs' core does, in virtual time.
+// The jobs core, in virtual time.
 import { describe, expect, it } from "vitest";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
@@ -26,13 +26,13 @@ function attempts({ launches }: JobsWorld, jobId: string): number {
   return launches.filter((id) => id === jobId).length;
 }
 
-/** Minutes since the beginning. */
+/** In minutes since the start. */
 function scheduledAt(world: JobsWorld, jobId: string) {
   return runsOf(world, jobId).map(({ cause }) => cause.kind === "schedule" && (cause.at - BEGIN) / 60_000);
 }
 
 describe("a run", () => {
-  it("has all its tasks once, so many at a time as it says, and ends with the last", async () => {
+  it("runs each task once, within its parallelism limit, and finishes with the last task", async () => {
     const behave = () => ({ seconds: 5 });
     const world = await worldWith([job("a", { run: { instances: 20, parallel: 2 } })], { behave });
     void world.jobs?.start("a");
@@ -43,7 +43,7 @@ describe("a run", () => {
     expect(outcomes(world, "a")).toEqual(["succeeded"]);
   });
 
-  it("takes offers of its own role, which the framework joins for it, also when it has died", async () => {
+  it("uses offers for its role, which the framework subscribes to, also after a crash", async () => {
     const instances = 6;
     const world = await worldWith([
       job("a", { run: { instances, role: "eng" } }),
@@ -61,7 +61,7 @@ describe("a run", () => {
     expect([...outcomes(world, "a"), ...outcomes(world, "b")]).toEqual(["succeeded", "succeeded"]);
   });
 
-  it("begins a failed task again, later each time, so often as it may", async () => {
+  it("retries a failed task with backoff, up to the retry limit", async () => {
     const restart = { ...AGAIN, retries: 2, backoffSeconds: 10 };
     const behave = () => ({ seconds: 0, fails: true });
     const world = await worldWith([job("a", { run: { restart } }), job("b")], { behave });
@@ -75,16 +75,16 @@ describe("a run", () => {
     expect(outcomes(world, "b")).toEqual(["failed"]);
   });
 
-  it("has failed if nothing of it had a place in time", async () => {
+  it("fails if no task is launched before the deadline", async () => {
     const world = await worldWith([job("a", { run: { cpus: 64, maxLaunchDelay: 60 } })]);
     void world.jobs?.start("a");
     await world.pass(59);
     expect(outcomes(world, "a")).toEqual([undefined]);
     await world.pass(2);
-    expect(runsOf(world, "a")[0]?.end?.message).toBe("nothing of it had a place within 60 s");
+    expect(runsOf(world, "a")[0]?.end?.message).toBe("no task could be launched within 60 s");
   });
 
-  it("comes before others of a lower priority", async () => {
+  it("is launched before runs with a lower priority", async () => {
     const definitions = [
       job("low"),
       job("high", { run: { priority: 5 } }),
@@ -99,7 +99,7 @@ describe("a run", () => {
     expect(world.launches.slice(4)).toEqual(["high", "low", "low", "low", "low"]);
   });
 
-  it("is stopped with its tasks", async () => {
+  it("kills its tasks when stopped", async () => {
     const world = await worldWith([job("a")], { behave: () => ({ seconds: 1_000 }) });
     const started = world.jobs?.start("a");
     await world.pass(3);
@@ -110,7 +110,7 @@ describe("a run", () => {
     expect(outcomes(world, "a")).toEqual(["stopped"]);
   });
 
-  it("goes on elsewhere when its agent is lost, unless it must not begin twice", async () => {
+  it("is relaunched elsewhere when its agent is lost, unless the restart policy is NEVER", async () => {
     const jobs = [job("again", { run: { restart: AGAIN } }), job("once", { run: { restart: ONCE } })];
     const world = await worldWith(jobs, { agents: 2, behave: () => ({ seconds: 30 }) });
     void world.jobs?.start("again");
@@ -126,7 +126,7 @@ describe("a run", () => {
 });
 
 describe("dependencies", () => {
-  it("start a job each time when all of them have succeeded since", async () => {
+  it("trigger a job whenever all of them have succeeded since its last run", async () => {
     const c = job("c", { dependencies: [{ id: "a" }, { id: "b" }] });
     const world = await worldWith([job("a"), job("b"), c]);
     const startAndWait = async (id: string) => {
@@ -138,7 +138,7 @@ describe("dependencies", () => {
     expect([await startAndWait("b"), await startAndWait("a")]).toEqual([1, 2]);
   });
 
-  it("are there, and go in no circle", async () => {
+  it("must exist and must not form a cycle", async () => {
     const world = await worldWith([job("a"), job("b", { dependencies: [{ id: "a" }] })]);
     const define = (definition: JobDefinition) => world.jobs?.define(definition, "either");
     const answers = Promise.all([
@@ -156,7 +156,7 @@ describe("dependencies", () => {
 });
 
 describe("a schedule", () => {
-  it("has one run at each of its times", async () => {
+  it("creates one run per occurrence", async () => {
     const world = await worldWith([job("a", { schedules: [schedule("*/10 * * * *")] })]);
     await world.pass(3_600);
     expect(scheduledAt(world, "a")).toEqual([10, 20, 30, 40, 50, 60]);
@@ -167,7 +167,7 @@ describe("a schedule", () => {
     ["LATEST", 60, [10, 60]],
     ["ALL", 3_600, [10, 20, 30, 40, 50, 60]],
   ] as const)(
-    "makes up for missed runs: %s within %i s",
+    "catches up on missed runs: %s within %i s",
     async (missedRuns, startingDeadlineSeconds, expected) => {
       const missed = schedule("*/10 * * * *", { missedRuns, startingDeadlineSeconds });
       const world = await worldWith([job("a", { schedules: [missed] })]);
@@ -184,16 +184,22 @@ describe("a schedule", () => {
     ["ALLOW", 6, [undefined, undefined, undefined, undefined, undefined, undefined]],
     ["FORBID", 1, [undefined]],
     ["REPLACE", 6, ["stopped", "stopped", "stopped", "stopped", "stopped", undefined]],
-  ] as const)("with runs that overlap: %s", async (concurrencyPolicy, count, ends) => {
-    const world = await worldWith([job("a", { schedules: [schedule("* * * * *", { concurrencyPolicy })] })], {
-      behave: () => ({ seconds: 10_000 }),
-    });
-    await world.pass(6 * 60 + 5);
-    expect(runsOf(world, "a")).toHaveLength(count);
-    expect(outcomes(world, "a")).toEqual(ends);
-  });
+  ] as const)(
+    "applies the concurrency policy %s to overlapping runs",
+    async (concurrencyPolicy, count, ends) => {
+      const world = await worldWith(
+        [job("a", { schedules: [schedule("* * * * *", { concurrencyPolicy })] })],
+        {
+          behave: () => ({ seconds: 10_000 }),
+        },
+      );
+      await world.pass(6 * 60 + 5);
+      expect(runsOf(world, "a")).toHaveLength(count);
+      expect(outcomes(world, "a")).toEqual(ends);
+    },
+  );
 
-  it("has no time twice when the clock is set back, and goes on after one that was far ahead", async () => {
+  it("repeats no occurrence when the clock is set back, and resumes after a clock that was far ahead", async () => {
     const world = await worldWith([job("a", { schedules: [schedule("*/10 * * * *")] })]);
     await world.pass(21 * 60);
     world.wallOffsetMs -= 15 * 60_000;

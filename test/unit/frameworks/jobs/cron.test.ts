@@ -1,4 +1,4 @@
-// Cron expressions: Metronome's rule on the API, crontab's for --cron, and stored schedules keep their meaning.
+// Cron expressions follow Metronome's rules in the API and crontab's for --cron. Stored schedules keep their meaning.
 import { describe, expect, it } from "vitest";
 import { nextRunLines } from "../../../../src/cli/job-next-runs.ts";
 import { showSchedule } from "../../../../src/frameworks/jobs/api/show.ts";
@@ -51,12 +51,12 @@ describe("on Metronome's API", () => {
   });
 
   it.each([
-    ["0 0 31 2 *", "a day that its month never has"],
+    ["0 0 31 2 *", "a day that does not exist in that month"],
     ["0 0 * * 1/2", "write 1-6/2 or */2"],
     ["0 10/5 * * *", "write 10-23/5 or */5"],
     ["0 22-2 * * *", "22-2"],
     ["0 0 * *", "five fields"],
-  ])("%s is refused", (cron, reason) => {
+  ])("rejects %s", (cron, reason) => {
     expect(() => posted({ cron })).toThrow(reason);
   });
 });
@@ -74,7 +74,7 @@ describe("with --cron", () => {
     expect(nextThree(flag("@weekly"))).toBe("27-01-03T00:00 27-01-10T00:00 27-01-17T00:00");
   });
 
-  it("a sixth field is refused", () => {
+  it("rejects a sixth field", () => {
     expect(() => flag("0 0 12 * * *")).toThrow("five fields");
   });
 });

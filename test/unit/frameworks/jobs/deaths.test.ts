@@ -1,4 +1,4 @@
-// Processes and agents die at random moments, calls get lost: no run is lost, none is doubled.
+// With random process and agent crashes and lost calls, no run is lost or duplicated.
 import { expect, it } from "vitest";
 import { between, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { AGAIN, BEGIN, JobsWorld, job, schedule } from "./world.ts";

@@ -1,4 +1,4 @@
-// What a task of a job is made of, and where it goes.
+// Building and placing a job's tasks.
 import { expect, it } from "vitest";
 import type { Offer, TaskInfo } from "../../../../src/contract/types.ts";
 import type { Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
@@ -41,7 +41,7 @@ function taskOf(run: Partial<Work>, scheduledAt?: number): TaskInfo | undefined 
   return placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;
 }
 
-it("takes what is reserved for its role first", () => {
+it("uses the role's reserved resources first", () => {
   const reserved = { ...scalar("cpus", 0.4), reservations: [{ type: "STATIC", role: "eng" }] } as const;
   const left = [...(offer.resources ?? []), reserved];
   const placement = place({ offer, left }, { ...request, work: job("a", { run: { role: "eng" } }).run });
@@ -49,7 +49,7 @@ it("takes what is reserved for its role first", () => {
   expect(task?.resources).toEqual([reserved, scalar("cpus", 0.6), scalar("mem", 32)]);
 });
 
-it("gives a task its command, its index and its limits", () => {
+it("sets the task's command, index and limits", () => {
   const secrets = { password: { source: "/db" } };
   const env = { HOST: "mine", PASSWORD: { secret: "password" } };
   const task = taskOf({ cmd: "work", env, secrets, timeLimitSeconds: 60 }, Date.parse("2026-12-24T18:00Z"));
@@ -69,7 +69,7 @@ it("gives a task its command, its index and its limits", () => {
   expect(variables.get("PASSWORD")?.secret?.value?.data).toEqual(new TextEncoder().encode("sesame"));
 });
 
-it("gives it its image, network and volumes", () => {
+it("sets the task's image, network and volumes", () => {
   const volumes = [{ containerPath: "/data", hostPath: "/srv", mode: "RO" }] as const;
   const task = taskOf({
     ucr: { image: { id: "busybox" } },
@@ -85,7 +85,7 @@ it("gives it its image, network and volumes", () => {
   expect(taskOf({ docker: { image: "busybox" } })?.container).toMatchObject({ docker: { image: "busybox" } });
 });
 
-it("goes only where there is room and its constraints allow it", () => {
+it("places a task only where its resources fit and its constraints are met", () => {
   const rack = (value: string, operator: "IS" | "LIKE" | "UNLIKE" = "IS") => ({
     placement: { constraints: [{ attribute: "rack", operator, value }] },
   });

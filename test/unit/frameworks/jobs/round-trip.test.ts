@@ -1,4 +1,4 @@
-// Metronome's and Chronos' APIs accept what they return, with the same meaning, and ignore no input.
+// Metronome's and Chronos' APIs accept their own responses with the same meaning, and never silently ignore input.
 import { expect, it } from "vitest";
 import { showDefinition } from "../../../../src/frameworks/jobs/api/show.ts";
 import { NO_PROGRESS } from "../../../../src/frameworks/jobs/core/turn.ts";
@@ -118,7 +118,7 @@ it("a Chronos job is the same when it is posted to another cluster", () => {
   );
 });
 
-it("a change through Chronos' API keeps what its format cannot express", () => {
+it("an update through Chronos' API preserves settings that its format cannot express", () => {
   const job = accepted(
     readJob({ id: "a", run: { cmd: "x", gpus: 1 }, schedules: [{ id: "s", cron: "0 4 * * *" }] }),
   );
@@ -133,13 +133,13 @@ it("a change through Chronos' API keeps what its format cannot express", () => {
 it.each([
   [{ executor: "/bin/e" }, "executor is not supported"],
   [{ softError: true }, "softError is not supported"],
-  [{ cpus: "NaN" }, "cpus is no number"],
+  [{ cpus: "NaN" }, "cpus must be a number"],
   [{ retries: null }, "retries is null"],
-  [{ shell: "maybe" }, "shell is neither"],
-  [{ schedul: "R//P1D" }, "schedul is no field"],
+  [{ shell: "maybe" }, "shell must be a boolean"],
+  [{ schedul: "R//P1D" }, "schedul is not a known field"],
   [{ constraints: [["rack", "GROUP_BY", "2"]] }, "constraints(0) must be"],
-  [{ schedule: "R//P1D", parents: ["p"] }, "not both"],
-])("Chronos' API refuses %j by name", (fields, reason) => {
+  [{ schedule: "R//P1D", parents: ["p"] }, "cannot have both schedule and parents"],
+])("Chronos' API rejects %j and names the field", (fields, reason) => {
   expect(() => accepted(readChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
 });
 
@@ -148,6 +148,6 @@ it.each([
   [{ mem: null }, "/run/mem"],
   [{ ucr: { image: { id: "i", kind: "appc" } } }, "/run/ucr/image/kind"],
   [{ ucr: { image: { id: "i" }, privileged: true } }, "/run/ucr/privileged"],
-])("Metronome's API refuses %j by name", (run, path) => {
+])("Metronome's API rejects %j and names the field", (run, path) => {
   expect(() => accepted(readJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
 });

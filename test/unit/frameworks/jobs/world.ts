@@ -1,5 +1,5 @@
-// A cluster and a store in virtual time, and a process with the jobs' core that may die at any moment. It remembers what was
-// kept of runs, and which tasks really ran.
+// A simulated cluster and store in virtual time, with a jobs core that can crash at any point. It records the persisted
+// runs and the tasks that actually ran.
 
 import type { Offer, TaskStatus } from "../../../../src/contract/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
@@ -20,34 +20,34 @@ const SECOND_MS = 1_000;
 interface ClusterTask {
   readonly request: TaskToPlace;
   readonly agent: string;
-  /** Of its offer. */
+  /** The role of the task's offer. */
   readonly role: string | undefined;
   state: TaskStatus["state"];
   message?: string;
   isAcknowledged: boolean;
 }
 
-/** What a task does when it runs. */
+/** Determines how long a task runs and whether it fails. */
 export type Behaviour = (request: TaskToPlace) => { readonly seconds: number; readonly fails?: boolean };
 
 export interface WorldOptions {
   readonly seed?: number;
   readonly behave?: Behaviour;
-  /** Each has room for four tasks. */
+  /** The number of agents. Each fits four tasks. */
   readonly agents?: number;
-  /** Of calls that get lost on their way. */
+  /** The probability that a scheduler call is lost. */
   readonly lossRate?: number;
 }
 
 export class JobsWorld {
   readonly runs = new Map<string, Run>();
-  /** By run and index: attempts that ran. */
+  /** The number of attempts that ran, by run and index. */
   readonly started = new Map<string, number>();
-  /** Two attempts of one task ran at once. */
+  /** The tasks of which two attempts ran concurrently. */
   readonly doubled: string[] = [];
   readonly tasks = new Map<string, ClusterTask>();
   readonly launches: string[] = [];
-  /** That the framework has: agents are offered in one after the other. */
+  /** The framework's roles. Offers rotate through them. */
   roles: readonly string[] = ["*"];
   wallOffsetMs = 0;
   jobs: RunningJobs | undefined;
@@ -70,7 +70,7 @@ export class JobsWorld {
     this.start();
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   async pass(seconds: number): Promise<void> {
     const failures: unknown[] = [];
     const watcher = { before: noop, after: noop, failed: (error: unknown) => failures.push(error) };
@@ -82,7 +82,7 @@ export class JobsWorld {
     return BEGIN + this.loop.now / 1_000 + this.wallOffsetMs;
   }
 
-  /** The process is gone; what it has sent is on its way. */
+  /** Crashes the process. Calls that it has already sent stay in flight. */
   die(): void {
     this.life.alive = false;
     this.jobs = undefined;
@@ -116,7 +116,7 @@ export class JobsWorld {
     this.later(200, life, () => this.tick(life, jobs));
   }
 
-  /** For a while: its tasks go on, but nobody hears of them. */
+  /** Makes the agent unreachable for a while. Its tasks keep running, but their updates are not delivered. */
   loseAgent(agent: string, seconds: number): void {
     this.awayAgents.add(agent);
     for (const [id, task] of this.tasks)
@@ -128,7 +128,7 @@ export class JobsWorld {
     });
   }
 
-  /** For good: its tasks are dead, and the cluster knows. */
+  /** Removes the agent permanently and reports its tasks as TASK_GONE. */
   destroyAgent(agent: string): void {
     for (const [id, task] of this.tasks) {
       if (task.agent === agent && !isTerminal(task.state)) this.change(id, task, "TASK_GONE");
@@ -139,7 +139,7 @@ export class JobsWorld {
     this.loop.schedule(ms * 1_000, life, action);
   }
 
-  /** A process that dies while it writes does not know whether it has. */
+  /** A process that crashes during a write does not learn whether the write succeeded. */
   private keep(turns: readonly (readonly Kept[])[], life: Life): Promise<void> {
     return new Promise((resolve) => {
       this.later(below(this.random, 20), this.world, () => {
@@ -159,7 +159,7 @@ export class JobsWorld {
   private receive(action: SchedulerAction, life: Life): void {
     if (chance(this.random, this.options.lossRate)) return;
     this.later(below(this.random, 20), this.world, () => {
-      // Masters take no calls of an older subscription.
+      // The master ignores calls from an earlier subscription.
       if (life === this.life) this.act(action);
     });
   }
@@ -248,7 +248,7 @@ export class JobsWorld {
     }
   }
 
-  /** Offers, and what was not acknowledged once more. */
+  /** Sends offers and resends unacknowledged status updates. */
   private tick(life: Life, jobs: RunningJobs): void {
     for (const [id, task] of this.tasks) if (!task.isAcknowledged) this.tell(id, task);
     if (this.wantsOffers) void jobs.take({ kind: "offers", offers: this.offers() }).catch(noop);
@@ -278,7 +278,7 @@ export class JobsWorld {
   }
 }
 
-/** A CPU for each; its name holds what the world needs to know of it. */
+/** Places tasks by CPU only, and encodes the request in the task name for the simulated cluster. */
 const place: PlaceTask = ({ offer, left = [] }, request) => {
   const free = left[0]?.scalar?.value ?? 0;
   if (free < request.work.cpus) return { kind: "refused" };
@@ -296,7 +296,7 @@ const place: PlaceTask = ({ offer, left = [] }, request) => {
 };
 
 function noop(): void {
-  // Nobody waits for it.
+  // Intentionally empty.
 }
 
 export function job(
