@@ -1,5 +1,5 @@
-// Holds the limits against a running cluster: one that it starts is driven to each limit that a client can reach, once
-// just below and once just above. `npm run limits`; ends with code 1 if one does not hold.
+// `npm run limits`: starts a cluster and tests each limit that a client can reach, at the limit and just above it.
+// Exits with code 1 if a limit is not enforced.
 
 import { startTestCluster } from "../test/support/cluster.ts";
 import { HandScheduler } from "../test/support/hand-scheduler.ts";
@@ -9,13 +9,13 @@ import { limitNamed } from "./limits.ts";
 export interface Finding {
   readonly name: string;
   readonly value: number;
-  /** What was answered to as much as is allowed, and to more. */
+  /** The responses to a request at the limit and to a request above it. */
   readonly below: string;
   readonly above: string;
   readonly holds: boolean;
 }
 
-/** @param each told of every limit as soon as it is known */
+/** @param onResult called after each limit has been tested */
 export async function checkLimits(each: (finding: Finding) => void = () => undefined): Promise<Finding[]> {
   const cluster = await startTestCluster({
     ...{ masters: 1, agents: 1 },
@@ -54,13 +54,13 @@ const SHOWN_CHARACTERS = 100;
 function print({ name, value, below, above, holds }: Finding): void {
   const short = (text: string) => text.replaceAll(/\s+/g, " ").slice(0, SHOWN_CHARACTERS);
   console.log(
-    `${holds ? "holds" : "FAILS"}  ${name} ${value}\n       up to it: ${short(below)}\n       above:    ${short(above)}`,
+    `${holds ? "ok   " : "FAILS"}  ${name} ${value}\n       at the limit: ${short(below)}\n       above:        ${short(above)}`,
   );
 }
 
 if (import.meta.main) {
   const findings = await checkLimits(print);
   const failed = findings.filter(({ holds }) => !holds).length;
-  console.log(`${findings.length - failed} of ${findings.length} limits hold.`);
+  console.log(`${findings.length - failed} of ${findings.length} limits are enforced.`);
   process.exitCode = failed === 0 ? 0 : 1;
 }

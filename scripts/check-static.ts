@@ -1,4 +1,4 @@
-// The checks without the tests, for the gate, which has run the tests already.
+// Runs only the static checks. CI runs the tests separately.
 import { staticChecks } from "./checks.ts";
 import { runSteps } from "./steps.ts";
 

@@ -1,5 +1,5 @@
-// `npm run check`: format, types, lint, import arrows, dead code, tests.
+// `npm run check`: the static checks, then `npm test`.
 import { staticChecks } from "./checks.ts";
 import { runSteps } from "./steps.ts";
 
-runSteps([...staticChecks, { name: "tests", words: ["scripts/test.ts", ...process.argv.slice(2)] }]);
+runSteps([...staticChecks, { name: "tests", command: ["scripts/test.ts", ...process.argv.slice(2)] }]);

@@ -5,5 +5,5 @@ import { runSteps } from "./steps.ts";
 export function runVitest(projects: readonly string[], args: readonly string[]): void {
   const hasProject = args.some((arg) => arg.startsWith("--project"));
   const selection = hasProject ? [] : projects.map((project) => `--project=${project}`);
-  runSteps([{ name: "tests", words: ["vitest", "run", ...selection, ...args] }]);
+  runSteps([{ name: "tests", command: ["vitest", "run", ...selection, ...args] }]);
 }

@@ -1,4 +1,4 @@
-// An authority and certificates for tests, made by openssl in a folder of the test's own.
+// A certificate authority for tests. openssl creates its files in the test's directory.
 import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ const run = promisify(execFile);
 const DAYS = "30";
 
 export interface Authority {
-  /** A certificate with this common name, and DNS names if they are given. */
+  /** Issues a certificate with this common name and optional DNS names. */
   issue(name: string, dnsNames?: readonly string[]): Promise<TlsPaths>;
 }
 
@@ -43,7 +43,7 @@ async function openssl(...words: string[]): Promise<void> {
   await run("openssl", words);
 }
 
-/** As if the files never changed. */
+/** Wraps TLS files that are never reloaded. */
 export function lasting(files: TlsFiles): LiveTlsFiles {
   return { current: () => files, onChange: () => undefined, stop: () => undefined };
 }

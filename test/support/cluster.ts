@@ -1,5 +1,5 @@
-// A real cluster for tests: own processes, own ports, own folder, gone at the end. The processes are those of
-// `tepui up`; only the example job is missing.
+// Starts a cluster of real processes for a test, like `tepui up` without the example job, on free ports and in a
+// temporary directory.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ const LAST_PORT = 30_000;
 const PORTS_PER_CLUSTER = 100;
 const FILES_AT_ONCE = 2;
 const PATIENCE_MS = 30_000;
-/** Of a member's log, in the error of a cluster that does not come up. */
+/** Number of log lines quoted in the error when a cluster fails to start. */
 const LOG_LINES_SHOWN = 8;
 
 export interface TestClusterOptions {
@@ -28,18 +28,21 @@ export interface TestClusterOptions {
   readonly mem?: number;
   readonly masterFlags?: readonly string[];
   readonly agentFlags?: readonly string[];
-  /** Those of Marathon's REST API run, too: see `cluster.services`. */
+  /** Also starts the services framework; see `cluster.services`. */
   readonly hasServices?: boolean;
-  /** Program and arguments before the words of the `tepui` command; today's by default. */
+  /** The program and arguments that run `tepui`. Defaults to this checkout. */
   readonly command?: readonly string[];
-  /** Words that run its processes where they are to run, such as another network; then `ready` and the like cannot see them. */
+  /**
+   * Command prefix for each process, for example to enter a network namespace. `ready` and `leader` cannot reach such
+   * processes.
+   */
   readonly inside?: readonly string[];
-  /** Folder of an earlier cluster, to be taken up again. */
+  /** Data directory of an earlier cluster to restart. */
   readonly dataDirectory?: string;
   readonly port?: number;
-  /** On which all listen; 127.0.0.1 by default. */
+  /** The address that all processes listen on. Defaults to 127.0.0.1. */
   readonly host?: string;
-  /** Of the masters; they answer for no names if left out. */
+  /** The masters' DNS ports. DNS is off if this is omitted. */
   readonly namesPorts?: readonly NamesPorts[];
 }
 
@@ -49,16 +52,16 @@ export interface TestCluster extends LocalCluster {
   /** `host:port` of every master's API. */
   readonly apis: readonly string[];
   /**
-   * Waits until a master leads and all agents are registered; gives the leader's process. @throws Error with the end of
-   * its log if a member has ended by itself
+   * Waits until a leader is elected and all agents are registered, and returns the leader's process.
+   * @throws Error with the tail of the log if a process exits unexpectedly
    */
   ready(): Promise<LocalProcess>;
   leader(): Promise<LocalProcess>;
-  /** Stops everything and removes the folder, unless TEPUI_TEST_KEEP=1 asks to keep it. */
+  /** Stops all processes and removes the data directory, unless TEPUI_TEST_KEEP=1. */
   destroy(): Promise<void>;
 }
 
-/** From the bundle that `npm test` has made of these sources; else from the sources themselves. */
+/** Runs the bundle made by build-bundle.ts, or the sources if there is no bundle. */
 export const TEPUI_COMMAND: readonly string[] = launcherCommand([], process.env.TEPUI_TEST_LAUNCHER);
 
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
@@ -121,7 +124,7 @@ export async function getJson(url: string): Promise<unknown> {
   return response.json();
 }
 
-/** A call of the operator API, for instance. @returns null for an answer without a body */
+/** @returns null if the response has no body */
 export async function postJson(url: string, body: unknown): Promise<unknown> {
   const response = await fetch(url, {
     method: "POST",
@@ -134,7 +137,10 @@ export async function postJson(url: string, body: unknown): Promise<unknown> {
   return text === "" ? null : JSON.parse(text);
 }
 
-/** Polls until the probe gives something; its errors count as "not yet". `story` adds to the error what was seen. */
+/**
+ * Polls until `probe` returns a value other than undefined or false. An exception counts as "not yet". `details` is
+ * appended to the timeout error.
+ */
 export async function eventually<Value>(
   what: string,
   probe: () => Promise<Value | undefined | false> | Value | undefined | false,
@@ -182,7 +188,7 @@ async function readyLeader(
     return state.slaves.filter(({ active }) => active).length >= cluster.agents.length ? leader : undefined;
   });
   if (!fallen.includes(found)) return found;
-  throw new Error(`${found.name} ended by itself:\n${await logTail(dataDirectory, found)}`);
+  throw new Error(`${found.name} exited unexpectedly:\n${await logTail(dataDirectory, found)}`);
 }
 
 async function logTail(dataDirectory: string, member: LocalProcess): Promise<string> {
@@ -190,7 +196,7 @@ async function logTail(dataDirectory: string, member: LocalProcess): Promise<str
   return text.split("\n").slice(-LOG_LINES_SHOWN).join("\n");
 }
 
-/** The first of a run of ports that nobody listens on. Files that run at the same time look among different ones. */
+/** Returns the first port of a free range. Test files that run concurrently search different ranges. */
 export async function freePorts(): Promise<number> {
   const slots = Math.floor((LAST_PORT - FIRST_PORT) / PORTS_PER_CLUSTER / FILES_AT_ONCE);
   const share = Number(process.env.VITEST_POOL_ID ?? 0) % FILES_AT_ONCE;

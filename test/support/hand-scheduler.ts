@@ -1,5 +1,4 @@
-// A framework whose tasks the test launches one by one: it keeps the offers it gets and every status, and waits for
-// what the test asks for.
+// A scheduler that the test drives step by step. It holds its offers and records every status update.
 import {
   Framework,
   type FrameworkOptions,
@@ -12,13 +11,13 @@ import {
 import { eventually, type TestCluster } from "./cluster.ts";
 import { collectStatuses } from "./task-ledger.ts";
 
-/** Time in which what a task had can come back. */
+/** Refuse time for partial offers: long enough for a finished task's resources to be recovered. */
 const PART_REFUSED_SECONDS = 0.5;
 
 export interface LaunchOptions {
-  /** Further fields of the TaskInfo. */
+  /** Additional TaskInfo fields. */
   readonly info?: Partial<TaskInfo>;
-  /** Id of the agent to run on; any by default. */
+  /** The agent to run on. Defaults to any agent. */
   readonly agentId?: string;
 }
 
@@ -47,12 +46,12 @@ export class HandScheduler {
     return this.framework.start();
   }
 
-  /** Kills its tasks and is forgotten. */
+  /** Tears the framework down, which kills its tasks. */
   stop(): Promise<void> {
     return this.framework.stop({ teardown: true });
   }
 
-  /** Waits for an offer that the task fits and uses it; the rest of the offer comes back at once. */
+  /** Waits for an offer that fits the task and launches it. The unused resources can be offered again immediately. */
   async launch(request: TaskRequest, { info, agentId }: LaunchOptions = {}): Promise<Offer> {
     const offer = await eventually(`an offer for ${request.id}`, () => this.takeOffer(request, agentId));
     const task = { ...taskInfo(request.id, request, offer), ...info };
@@ -60,14 +59,16 @@ export class HandScheduler {
     return offer;
   }
 
-  /** An offer that is as asked for, which is then the caller's to use. */
+  /** Removes and returns a held offer that matches. */
   take(isFit: (offer: Offer) => boolean): Offer | undefined {
     const found = [...this.offers.values()].find(isFit);
     if (found !== undefined) this.offers.delete(found.id.value);
     return found;
   }
 
-  /** Waits for one that has all that is free of an agent: others are given back, so that they come together. */
+  /**
+   * Waits for an offer of all free resources of an agent. Declines partial offers so that the allocator merges them.
+   */
   takeWhole(what: string, isWhole: (offer: Offer) => boolean): Promise<Offer> {
     return eventually(what, async () => {
       const found = this.take(isWhole);
@@ -80,7 +81,7 @@ export class HandScheduler {
     });
   }
 
-  /** Waits for a status of the task in this state. */
+  /** Waits until the task reports this state. */
   until(taskId: string, state: TaskStatus["state"]): Promise<TaskStatus> {
     return eventually(
       `${state} of ${taskId}`,
@@ -90,7 +91,7 @@ export class HandScheduler {
     );
   }
 
-  /** The states told of a task so far, repeated ones included. */
+  /** The states reported for a task so far, including duplicates. */
   states(taskId: string): readonly string[] {
     return (this.statuses.get(taskId) ?? []).map(({ state }) => state);
   }
@@ -106,7 +107,7 @@ export class HandScheduler {
   }
 }
 
-/** CPUs or megabytes of an offer. */
+/** The total of a scalar resource in an offer, in CPUs or megabytes. */
 export function amount(offer: Offer, name: string): number {
   const parts = (offer.resources ?? []).filter((resource) => resource.name === name);
   return parts.reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);

@@ -1,19 +1,20 @@
-// Given to Node by --import: a wall clock that a test can set while the process runs. The file named in the query holds how
-// many milliseconds it is ahead. Timers and monotonic clocks run on as ever, as on a machine whose time an operator corrects.
+// Loaded with `node --import`: lets a test shift the wall clock of a running process. The file named in the URL's query
+// holds the offset in milliseconds. Timers and monotonic clocks are unaffected, as when an operator corrects the system
+// time.
 import { readFileSync } from "node:fs";
 
 const control = new URL(import.meta.url).searchParams.get("ahead") ?? "";
-const right = Date.now;
+const realNow = Date.now;
 let ahead = 0;
 
-function look() {
+function readOffset() {
   try {
     ahead = Number(readFileSync(control, "utf8"));
   } catch {
-    // It is being written.
+    // The test is writing the file.
   }
 }
 
-look();
-setInterval(look, 20).unref();
-Date.now = () => right() + ahead;
+readOffset();
+setInterval(readOffset, 20).unref();
+Date.now = () => realNow() + ahead;

@@ -1,4 +1,4 @@
-// What agents leave on a machine beside their sandboxes: to be nothing once their containers have ended.
+// Finds resources that an agent has leaked outside its sandboxes. None may remain after its containers have exited.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -8,14 +8,17 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** In words. @param workFolder of an agent @param containerd address of the daemon that it uses; null if none */
+/**
+ * Returns a description of each leaked resource.
+ * @param containerd address of the agent's containerd, or null
+ */
 export async function leftovers(workFolder: string, containerd: string | null): Promise<readonly string[]> {
   const folders = ["process", "containerd"].map((name) => join(workFolder, "runtime", name));
   const found = await Promise.all([...folders.map(booksIn), ...folders.map(cgroupsOf)]);
   return [...found.flat(), ...(containerd === null ? [] : await leftIn(containerd))];
 }
 
-/** Of the containerd runtime, whatever runs. */
+/** Files that the containerd runtime keeps even when no container runs. */
 const STAYING: ReadonlySet<string> = new Set(["output.sh", "agent", "inside"]);
 
 async function booksIn(folder: string): Promise<readonly string[]> {
@@ -23,7 +26,7 @@ async function booksIn(folder: string): Promise<readonly string[]> {
     [folder, join(folder, "inside")].map((path) => readdir(path).catch(() => [])),
   );
   return [...(names ?? []).filter((name) => !STAYING.has(name)), ...(inside ?? [])].map(
-    (name) => `book ${name}`,
+    (name) => `runtime file ${name}`,
   );
 }
 
@@ -35,7 +38,7 @@ async function cgroupsOf(folder: string): Promise<readonly string[]> {
   return (await Promise.all(found)).flat();
 }
 
-/** Those of an agent's runtime, one in each hierarchy where it has one. @param folder of the runtime */
+/** Returns the parent cgroups of the runtime with this directory, at most one per hierarchy. */
 export async function cgroupFolders(folder: string): Promise<readonly string[]> {
   const key = createHash("sha256").update(folder).digest("hex").slice(0, 12);
   const mounts = (await readFile("/proc/self/mountinfo", "utf8"))
@@ -50,7 +53,7 @@ async function leftIn(address: string): Promise<readonly string[]> {
     const { stdout } = await run("ctr", ["--address", address, "--namespace", "tepui", ...words]);
     return stdout.split("\n").filter((line) => line !== "");
   };
-  // Images that are being unpacked hold leases, which end by themselves.
+  // Snapshots of images that are being unpacked have leases, which expire.
   const snapshots = (await lines("snapshots", "ls"))
     .map((line) => line.trim())
     .filter((line) => line.endsWith("Active") && !line.startsWith("tepui-unpack"));

@@ -1,4 +1,4 @@
-// The store of the SDK without a cluster, for tests of what is built on it: the same answers, at once.
+// An in-memory implementation of the SDK's key-value store, for tests that need no cluster.
 
 import type {
   KeyStore,

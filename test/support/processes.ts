@@ -1,8 +1,7 @@
-// Which processes of this machine have to do with a folder: members of a cluster name it in their words, tasks work in
-// it.
+// Finds the processes that use a directory: masters and agents have it in their arguments, and tasks run in it.
 import { readdir, readFile, readlink } from "node:fs/promises";
 
-/** Process ids and words, without those of the caller and of zombies. */
+/** Returns the pid and command line of each process, except this process and zombies. */
 export async function processesOf(folder: string): Promise<readonly string[]> {
   const ids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid);
   const found = await Promise.all(ids.map((id) => wordsIfOf(id, folder)));
@@ -15,7 +14,7 @@ async function wordsIfOf(id: string, folder: string): Promise<string | undefined
     const cwd = await readlink(`/proc/${id}/cwd`);
     return words.includes(folder) || cwd.startsWith(folder) ? `${id} ${words}` : undefined;
   } catch {
-    // Ended meanwhile, or the kernel's own.
+    // The process has exited, or is a kernel thread.
     return undefined;
   }
 }

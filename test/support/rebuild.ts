@@ -1,4 +1,4 @@
-// The state rebuilt from what a stopped master has on its disk, by the project's own log and debugger.
+// Rebuilds the cluster state from a stopped master's data directory.
 
 import { join } from "node:path";
 import { replay } from "../../src/debugger/index.ts";
@@ -14,11 +14,11 @@ export interface MemberLog {
   readonly name: string;
   /** The newest snapshot. */
   readonly snapshot: (SnapshotMeta & { readonly content: Uint8Array }) | undefined;
-  /** Ascending without gaps; often from before the snapshot. */
+  /** Consecutive entries. They often start before the snapshot. */
   readonly entries: readonly LogEntry[];
 }
 
-/** Opens a stopped master's log as the master itself would, and closes it. */
+/** Reads a stopped master's log with the code that the master uses. */
 export async function readMember(dataDirectory: string, name: string): Promise<MemberLog> {
   const disk = createNodeDisk(join(dataDirectory, name));
   const { log, snapshot, entries } = await openLog({ disk, directory: "log" });
@@ -31,8 +31,8 @@ export async function readMember(dataDirectory: string, name: string): Promise<M
 }
 
 /**
- * The highest index at which all logs have an entry of the same term: up to there they are the same (Raft paper, log
- * matching), while what follows may never have been committed.
+ * Returns the highest index at which all logs have an entry of the same term. By Raft's Log Matching property the logs
+ * are identical up to that index. Later entries may be uncommitted.
  */
 export function commonIndex(logs: readonly MemberLog[]): number {
   const [first, ...others] = logs.map(termsByIndex);
@@ -42,7 +42,7 @@ export function commonIndex(logs: readonly MemberLog[]): number {
   return Math.max(...common.map(([index]) => index));
 }
 
-/** Snapshot as bytes of the state after the entry with this index, from the newest snapshot or else from nothing. */
+/** Returns the encoded state at this index, replayed from the newest snapshot or from the start of the log. */
 export function rebuild(log: MemberLog, index: number): Uint8Array {
   return encodeSnapshot(stateAt(log, index));
 }
@@ -52,13 +52,13 @@ export function stateAt({ name, snapshot, entries }: MemberLog, index: number): 
   const first = (from?.index ?? 0) + 1;
   const wanted = entries.filter((entry) => entry.index >= first && entry.index <= index);
   if (wanted.length !== index - first + 1)
-    throw new Error(`${name} has not all entries ${first} to ${index}`);
+    throw new Error(`${name} lacks some of the entries ${first} to ${index}`);
   const state = replay(from?.content, decoded(wanted));
   if (!state.ok) throw new Error(`${name}: ${state.error.message}`);
   return state.value;
 }
 
-/** Without Raft's own entries. */
+/** Decodes the entries, skipping Raft's internal ones. */
 export function* decoded(entries: readonly LogEntry[]): Generator<Entry> {
   for (const { index, payload } of entries) {
     if (isOwn({ payload })) continue;

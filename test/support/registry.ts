@@ -1,4 +1,4 @@
-// A registry of images on this machine: Debian's docker-registry, with its data in a folder, and images pushed by us.
+// Runs Debian's docker-registry on localhost and pushes test images to it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { gzipSync } from "node:zlib";
 import { openArchive } from "../../src/agents/runtimes/containerd/images/oci-archive.ts";
 
-/** Of every registry here. */
+/** The credential that every test registry accepts. */
 export const LOGIN = { user: "tester", password: "secret" };
 /** bcrypt, the only form that docker-registry reads. */
 const HTPASSWD = "tester:$2y$05$gh8YuwMv3qBIAViVEUzzOelMPdmg.zU2yGEFseK2EzeNkkjbutpli\n";
@@ -28,8 +28,9 @@ export class TestRegistry {
   }
 
   /**
-   * Pushes the image of an OCI archive, for this machine and, with other words in it, for another one.
-   * @param environment `NAME=value` of the image @returns the digest that the tag stands for
+   * Pushes an OCI archive as a multi-platform image: for this architecture and for a fictitious one.
+   * @param environment `NAME=value` entries of the image config
+   * @returns the digest of the tag
    */
   async push(
     archive: string,
@@ -97,7 +98,6 @@ export class TestRegistry {
 
 const GO_ARCH = arch() === "x64" ? "amd64" : arch();
 
-/** @param folder for its data */
 export async function startRegistry(folder: string): Promise<TestRegistry> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, "htpasswd"), HTPASSWD);
@@ -107,7 +107,7 @@ export async function startRegistry(folder: string): Promise<TestRegistry> {
     http: { addr: "127.0.0.1:0" },
     auth: { htpasswd: { realm: "test", path: join(folder, "htpasswd") } },
   };
-  // YAML takes JSON.
+  // JSON is valid YAML.
   await writeFile(join(folder, "config.yml"), JSON.stringify(config));
   const words = ["serve", join(folder, "config.yml")];
   const child = spawn("docker-registry", words, { stdio: ["ignore", "ignore", "pipe"] });

@@ -1,15 +1,15 @@
-// Files of tasks' sandboxes, found where the agents of a test cluster keep them.
+// Finds files in the task sandboxes of a test cluster.
 import { glob, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { eventually, type TestCluster } from "./cluster.ts";
 
-/** Path of the sandbox of a command task on any agent; waits until it is there. */
+/** Waits for a command task's sandbox to exist on any agent, and returns its path. */
 export function sandboxOf(cluster: Pick<TestCluster, "dataDirectory">, taskId: string): Promise<string> {
   const pattern = `a*/slaves/*/frameworks/*/executors/${taskId}/runs/latest`;
   return eventually(`the sandbox of ${taskId}`, () => firstMatch(cluster.dataDirectory, pattern));
 }
 
-/** Path of a file in it; waits until it is there. */
+/** Waits for a file to exist in a task's sandbox, and returns its path. */
 export async function sandboxFile(
   cluster: Pick<TestCluster, "dataDirectory">,
   taskId: string,
@@ -33,7 +33,7 @@ export async function readInAllRuns(
   const pattern = `a*/slaves/*/frameworks/*/executors/${taskId}/runs/*/${name}`;
   const contents: string[] = [];
   for await (const path of glob(pattern, { cwd: cluster.dataDirectory })) {
-    // A link to the newest of the others.
+    // `latest` is a symlink to one of the other runs.
     if (path.includes("/runs/latest/")) continue;
     contents.push(await readFile(join(cluster.dataDirectory, path), "utf8"));
   }

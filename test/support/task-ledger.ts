@@ -1,10 +1,10 @@
-// What really ran, told by the tasks themselves: each appends `<task id> <pid>` to a file of its own in a folder that
-// the test reads. Beside it, every status that a framework got. What the two say must agree.
+// Records which tasks really ran: each task appends `<task id> <pid>` to its own file. Tests compare this ledger with
+// the status updates that the framework received.
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Framework, hasEnded, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
 
-/** The start of a shell command that leaves its line in the ledger. */
+/** Returns a shell command that records the task's run in the ledger. */
 export function recordRun(folder: string): string {
   return `echo "$MESOS_TASK_ID $$" >> '${folder}'/"$MESOS_TASK_ID"`;
 }
@@ -32,7 +32,7 @@ function linesOf(text: string): LedgerLine[] {
   });
 }
 
-/** Every status that a framework gets from now on, by task, in the order of arrival. */
+/** Collects a framework's status updates from now on, by task, in order of arrival. */
 export function collectStatuses(framework: Framework): ReadonlyMap<string, readonly TaskStatus[]> {
   const statuses = new Map<string, TaskStatus[]>();
   framework.on("update", (status) => {
@@ -42,12 +42,12 @@ export function collectStatuses(framework: Framework): ReadonlyMap<string, reado
   return statuses;
 }
 
-/** The different terminal states among a task's statuses: one if all is well, however often it was told. */
+/** The distinct terminal states among a task's status updates. A task must have exactly one. */
 export function terminalStates(statuses: readonly TaskStatus[]): readonly string[] {
   return [...new Set(statuses.filter(hasEnded).map(({ state }) => state))];
 }
 
-/** Whether a status that is not terminal came after one that is. */
+/** Whether a non-terminal status follows a terminal one. */
 export function goesBack(statuses: readonly TaskStatus[]): boolean {
   const first = statuses.findIndex(hasEnded);
   return first >= 0 && statuses.slice(first).some((status) => !hasEnded(status));

@@ -1,4 +1,4 @@
-// The `tepui` command as a person runs it: a process with words, what it printed, and how it ended.
+// Runs the `tepui` command as a child process and captures its output and exit status.
 import { type ChildProcess, spawn } from "node:child_process";
 import { TEPUI_COMMAND } from "./cluster.ts";
 
@@ -11,17 +11,17 @@ export interface Ended {
 
 export interface Running {
   readonly child: ChildProcess;
-  /** So far. */
+  /** The output so far. */
   stdout(): string;
   stderr(): string;
   readonly ended: Promise<Ended>;
 }
 
 export interface TepuiOptions {
-  /** Beside the environment of the test, from which TEPUI_ variables are left out. */
+  /** Added to the test's environment, from which TEPUI_ variables are removed. */
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Words that run it where it is to run; here by default. */
+  /** Command prefix, for example to enter a network namespace. */
   readonly inside?: readonly string[];
 }
 

@@ -43,14 +43,6 @@ test("creates a shared sandbox for several containers concurrently", async () =>
   expect((await readdir(join(work, "runs"))).filter((name) => name.startsWith("."))).toEqual([]);
 });
 
-test.runIf(process.getuid?.() === 0)("makes the task's user the owner of the sandbox", async () => {
-  const sandboxes = folderSandboxes(await workFolder());
-  const path = await sandboxes.create("a/runs/1", "nobody");
-  expect((await stat(path)).uid).toBe(65534);
-  const unknown = await sandboxes.create("a/runs/2", "no-such-user");
-  expect((await stat(unknown)).uid).toBe(0);
-});
-
 test("removes a sandbox idempotently and rejects paths outside the work directory", async () => {
   const work = await workFolder();
   const sandboxes = folderSandboxes(work);

@@ -1,10 +1,6 @@
-// Shell completion, including the escaping of untrusted names for bash.
-
-import { execFile } from "node:child_process";
+// Shell completion: the candidates for a command line.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { COMMANDS } from "../../../src/cli/commands.ts";
 import { candidatesFor } from "../../../src/cli/completion-words.ts";
@@ -17,7 +13,6 @@ const ANSWERS: Readonly<Record<string, object>> = {
       { id: "old", state: "TASK_FAILED" },
     ],
   },
-  "/frameworks": { frameworks: [{ id: "f1", name: "$(touch here)" }] },
 };
 
 let master: Server;
@@ -52,15 +47,4 @@ test("completes names from the running cluster", async () => {
   expect(await after("stop", ...master, "")).toEqual(["web.1"]);
   expect(await after("members", "transfer", ...master, "")).toEqual(["m1"]);
   expect(await after("logs", "--master", "127.0.0.1:1", "")).toEqual([]);
-});
-
-test("escapes names so that bash cannot execute them", async () => {
-  const command = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
-  const script = `
-    tepui() { "${process.execPath}" "${command}" "$@"; }
-    source <(tepui completion bash)
-    COMP_WORDS=(tepui frameworks teardown --master ${address} ""); COMP_CWORD=5; _tepui; echo "$COMPREPLY"
-    tepui completion fish -- agents li`;
-  const { stdout } = await promisify(execFile)("bash", ["-c", script]);
-  expect(stdout).toBe("\\$\\(touch\\ here\\)\nlist\tlist agents with their state and number of tasks\n");
 });

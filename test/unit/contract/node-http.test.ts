@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 test("the SDK and the server's side of HTTP do not load a browser's networking", () => {
-  const modules = ["frameworks/sdk/index.ts", "contract/http-server.ts", "cli/agent-call.ts"];
+  const modules = ["frameworks/sdk/index.ts", "contract/http-server.ts", "cli/client/agent-calls.ts"];
   const paths = modules.map((name) => join(import.meta.dirname, "../../../src", name));
   const script = `Promise.all(${JSON.stringify(paths)}.map((path) => import(path))).then(() =>
     console.log(process.moduleLoadList.filter((name) => name.includes("undici")).join()))`;

@@ -119,30 +119,6 @@ test.each(PATHS)("the page on compatibility has under %s each of Mesos' paths", 
   expect(ofMesos.filter((path) => !section.includes(`\`${path}\``))).toEqual([]);
 });
 
-/** Features of Mesos that the contract does not name, by the flag, isolator or field by which its users know them. */
-const FEATURES = `
-  failover_timeout checkpoint limits max_completion_time discovery kill_policy health_check share_cgroups uris
-  executor_environment_variables http_executor_domain_sockets authenticate_http_executors executor_registration_timeout
-  role_sorter framework_sorter weights quota allocation_interval min_allocatable_resources offer_timeout offer_constraints
-  fair_sharing_excluded_resource_names filter_gpu_resources resource_estimator domain whitelist roles allocator
-  allocator_recovery_timeout resources attributes volume_gid_range resource_provider_config_dir agent_ping_timeout
-  agent_removal_rate_limit agent_reregister_timeout recovery_agent_removal_limit registry_max_agent_age SIGUSR1
-  registration_backoff_factor reconfiguration_policy containerizers image_providers docker_registry docker_config
-  image_gc_config fetcher_cache_size switch_user container_logger Windows
-  cgroups/cpu cgroups/mem cgroups/cpuset cgroups/hugetlb cgroups/net_prio cgroups/pids cgroups/blkio cgroups/perf_event
-  cgroups/devices cgroups/net_cls linux/devices disk/du disk/xfs filesystem/linux volume/host_path volume/image
-  volume/sandbox_path volume/secret volume/csi docker/volume docker/runtime environment_secret gpu/nvidia
-  linux/capabilities linux/nnp linux/seccomp namespaces/pid namespaces/ipc posix/cpu posix/mem posix/rlimits network/cni
-  network/port_mapping network/ports network_cni_config_dir default_container_dns sandbox_directory gc_delay recover
-  systemd_enable_support zk quorum registry master_contender modules hooks acls authenticate_frameworks
-  authenticate_http_readwrite firewall_rules rate_limits root_submissions secret_resolver TLS memory_profiling
-  max_completed_frameworks log_dir advertise_ip`.trim();
-
-test("the page on compatibility has the features without a name in the contract", () => {
-  const words = wordsUnder("Compatibility with Apache Mesos");
-  expect(FEATURES.split(/\s+/).filter((name) => !words.has(name))).toEqual([]);
-});
-
 function wordsUnder(heading: string): ReadonlySet<string> {
   return new Set(sectionUnder(heading).match(/[\w/]+/g));
 }

@@ -1,5 +1,4 @@
 // The fetcher against a local web server: the resulting sandbox contents and the error messages.
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -105,20 +104,6 @@ describe("sources", () => {
     for (const name of ["a", "b", "c d%20?"]) expect(await textOf(name)).toBe(name);
   });
 
-  test.runIf(process.getuid?.() === 0)(
-    "reads with the task user's permissions and makes that user the owner",
-    async () => {
-      await writeFile(join(folder, "open"), "open");
-      await writeFile(join(folder, "secret"), "secret", { mode: 0o600 });
-      answers = { "/x.tar": tarOf([{ path: "d/e", text: "e" }]) };
-      await fetchAll([`${folder}/open`, `${base}/x.tar`], {}, "nobody");
-      for (const name of ["open", "d", "d/e", "x.tar", "stderr"]) {
-        expect((await lstat(join(sandbox, name))).uid, name).toBe(65_534);
-      }
-      await expect(fetchAll([`${folder}/secret`], {}, "nobody")).rejects.toThrow("Permission denied");
-    },
-  );
-
   test.each([
     ["/none", "Error downloading resource, received HTTP return code 404"],
     ["/loop", "redirected more than 50 times"],
@@ -183,14 +168,10 @@ describe("output files", () => {
     { path: "top", text: "top" },
     { path: "ünï", text: "top" },
   ];
-  const pack = (program: string) => () => spawnSync(program, ["-c"], { input: tarOf(entries) }).stdout;
   const archives: readonly (readonly [string, () => Buffer])[] = [
     ["tar", () => tarOf(entries)],
     ["tar.gz", () => gzipSync(tarOf(entries))],
     ["tgz", () => gzipSync(tarOf(entries))],
-    ["tar.bz2", pack("bzip2")],
-    ["tar.xz", pack("xz")],
-    ["txz", pack("xz")],
     ["zip", () => zipOf(entries)],
   ];
 

@@ -1,19 +1,19 @@
 // Pulls from misbehaving registries: token authentication, redirects, dropped connections, stalls and wrong content.
 import { createHash } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createAuthority, issue } from "../../../../src/host/tls/authority.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   openRepository,
   type Repository,
 } from "../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../src/agents/runtimes/limits.ts";
-import { makeAuthority } from "../../../support/certificates.ts";
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -36,7 +36,7 @@ afterEach(async () => {
 });
 
 /** @returns its `host:port` */
-async function serve(answer: Serve, tls?: { readonly cert: Buffer; readonly key: Buffer }): Promise<string> {
+async function serve(answer: Serve, tls?: { readonly cert: string; readonly key: string }): Promise<string> {
   const server = tls === undefined ? createServer(answer) : createTlsServer(tls, answer);
   servers.push(server);
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -154,9 +154,10 @@ test("tries mirrors first and falls back if their content is missing or wrong", 
 });
 
 test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless skip_verify is set", async () => {
-  const authority = await makeAuthority(folder, "authority");
-  const paths = await authority.issue("localhost", ["localhost"]);
-  const [cert, key] = await Promise.all([readFile(paths.cert), readFile(paths.key)]);
+  const authority = await createAuthority("authority", Date.now());
+  const { cert, key } = await issue(authority, { name: "localhost", hosts: ["localhost"] }, Date.now());
+  const caFile = join(folder, "ca.crt");
+  await writeFile(caFile, authority.cert);
   const host = (await serve((_request, response) => void response.end(manifest), { cert, key })).replace(
     "127.0.0.1",
     "localhost",
@@ -166,7 +167,7 @@ test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless
     await writeFile(join(folder, "_default", "hosts.toml"), `server = "https://${host}"\n${setting}`);
     return (await (await open("reg.example")).resolve()).target.digest;
   };
-  expect(await resolveWith(`ca = "${paths.ca}"`)).toBe(blobOf(manifest).digest);
+  expect(await resolveWith(`ca = "${caFile}"`)).toBe(blobOf(manifest).digest);
   expect(await resolveWith("skip_verify = true")).toBe(blobOf(manifest).digest);
   await expect(resolveWith("")).rejects.toThrow(/certificate/);
 });

@@ -18,9 +18,9 @@ import { createTlsPort } from "../../../src/host/tls/port.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
 import { startNamesServer } from "../../../src/names/server.ts";
 import { lasting } from "../../support/certificates.ts";
-import { Rig } from "../agents/rig/rig.ts";
-import { startApi } from "../api/support/fixture.ts";
-import { StandIn, stateOf, Turn } from "../frameworks/services/api/stand-in.ts";
+import { Rig } from "../../unit/agents/rig/rig.ts";
+import { startApi } from "../../unit/api/support/fixture.ts";
+import { StandIn, stateOf, Turn } from "../../unit/frameworks/services/api/stand-in.ts";
 
 const HOST = "127.0.0.1";
 const cleanups: (() => unknown)[] = [];
