@@ -59,7 +59,14 @@ export default defineConfig({
       },
       { test: { name: "unit-vite", include: TRANSFORMED_TESTS, testTimeout: 120_000 } },
       { test: { name: "e2e", include: ["test/{e2e,conformance}/**/*.test.ts"], ...REAL_PROCESSES } },
-      { test: { name: "system", include: ["test/system/**/*.test.ts"], exclude: LOAD_TESTS, ...REAL_PROCESSES } },
+      {
+        test: {
+          name: "system",
+          include: ["test/system/**/*.test.ts"],
+          exclude: LOAD_TESTS,
+          ...REAL_PROCESSES,
+        },
+      },
       {
         test: {
           name: "system-load",

@@ -31,5 +31,6 @@ if (process.env.TEPUI_TEST_NO_INSTALL !== "1") {
     process.exit(1);
   });
 }
-if (process.getuid?.() !== 0) process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
+if (process.getuid?.() !== 0)
+  process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
 runVitest(["system*"], process.argv.slice(2));

@@ -72,6 +72,10 @@ const settings: readonly Setting[] = [
     choices: ["process", "containerd"],
   },
   {
+    flags: "--no-switch-user",
+    description: "run tasks without an image as the agent's user, whichever user they request",
+  },
+  {
     flags: "--containerd-address <path>",
     description: "path of the containerd socket",
     default: DEFAULT_CONTAINERD_ADDRESS,
@@ -155,6 +159,7 @@ interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAc
   readonly hostname?: string;
   readonly workDir: string;
   readonly runtime: "process" | "containerd";
+  readonly switchUser: boolean;
   readonly containerdAddress: string;
   readonly containerdNamespace: string;
   readonly containerdSnapshotter?: string;
@@ -201,6 +206,7 @@ async function run(flags: AgentFlags): Promise<void> {
     hostname: flags.hostname ?? null,
     workDirectory: flags.workDir,
     runtime: runtimeOf(flags),
+    switchUser: flags.switchUser,
     networks: networksOf(flags),
     fetcherCache,
     diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,

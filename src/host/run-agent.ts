@@ -56,6 +56,8 @@ export interface AgentConfig {
   readonly hostname: string | null;
   readonly workDirectory: string;
   readonly runtime: RuntimeConfig;
+  /** If false, tasks without an image run as the agent's user. */
+  readonly switchUser: boolean;
   readonly networks: NetworkSettings;
   /** Of files that several tasks use: an absolute path, and how much may be in it. In the work folder if left out. */
   readonly fetcherCache?: { readonly folder: string; readonly bytesMax: number };
@@ -281,8 +283,13 @@ async function findGpus({ runtime, tracer }: AgentConfig): Promise<readonly stri
 }
 
 async function runtimeOf(config: AgentConfig, directory: string): Promise<Runtime> {
-  const { runtime, tracer } = config;
-  const plain = createProcessRuntime({ directory: join(directory, "process"), tracer, clock: nodeClock });
+  const { runtime, tracer, switchUser } = config;
+  const plain = createProcessRuntime({
+    directory: join(directory, "process"),
+    tracer,
+    clock: nodeClock,
+    switchUser,
+  });
   if (runtime.kind === "process") return plain;
   const { createContainerdRuntime } = await import("../agents/runtimes/containerd/containerd-runtime.ts");
   const images = createContainerdRuntime({

@@ -20,6 +20,8 @@ const FILES_AT_ONCE = 2;
 const PATIENCE_MS = 30_000;
 /** Number of log lines quoted in the error when a cluster fails to start. */
 const LOG_LINES_SHOWN = 8;
+/** Frameworks request the user root by default, which only an agent that runs as root can switch to. */
+const RUNTIME_FLAGS = ["--runtime", "process", ...(process.getuid?.() === 0 ? [] : ["--no-switch-user"])];
 
 export interface TestClusterOptions {
   readonly masters?: number;
@@ -76,7 +78,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     ...(options.namesPorts === undefined ? {} : { namesPorts: options.namesPorts }),
     dataDirectory,
     masterFlags: ["--log-level", "debug", ...(options.masterFlags ?? [])],
-    agentFlags: ["--log-level", "debug", "--runtime", "process", ...(options.agentFlags ?? [])],
+    agentFlags: ["--log-level", "debug", ...RUNTIME_FLAGS, ...(options.agentFlags ?? [])],
     cpus: options.cpus ?? 4,
     mem: options.mem ?? 1024,
     ...(options.hasServices === true

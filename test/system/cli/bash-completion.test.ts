@@ -27,7 +27,5 @@ test("bash completion escapes a framework's name instead of executing it", async
     COMP_WORDS=(tepui frameworks teardown --master ${address} ""); COMP_CWORD=5; _tepui; echo "$COMPREPLY"
     tepui completion fish -- agents li`;
   const { stdout } = await promisify(execFile)("bash", ["-c", script]);
-  expect(stdout).toBe(
-    "\\$\\(touch\\ here\\)\nlist\tlist agents with their state and number of tasks\n",
-  );
+  expect(stdout).toBe("\\$\\(touch\\ here\\)\nlist\tlist agents with their state and number of tasks\n");
 });

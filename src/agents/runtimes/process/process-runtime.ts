@@ -64,6 +64,8 @@ export interface ProcessRuntimeOptions {
   readonly directory: string;
   readonly tracer: Tracer;
   readonly clock: Clock;
+  /** If false, every task runs as the agent's user, like Mesos' `--no-switch_user`. Defaults to true. */
+  readonly switchUser?: boolean;
 }
 
 /** Has no side effects until `start`. */
@@ -97,6 +99,7 @@ class ProcessRuntime implements Runtime {
   readonly #directory: string;
   readonly #tracer: Tracer;
   readonly #clock: Clock;
+  readonly #switchUser: boolean;
   /** Relative to the hierarchy root; one per agent on the host. */
   readonly #cgroupParent: string;
   readonly #watches = new Map<ContainerId, ExitWatch>();
@@ -115,6 +118,7 @@ class ProcessRuntime implements Runtime {
     this.#directory = resolve(options.directory);
     this.#tracer = options.tracer;
     this.#clock = options.clock;
+    this.#switchUser = options.switchUser ?? true;
     this.#streams = new KeptStreams(options.clock);
     const key = createHash("sha256").update(this.#directory).digest("hex").slice(0, 12);
     this.#cgroupParent = `tepui/${key}`;
@@ -161,7 +165,7 @@ class ProcessRuntime implements Runtime {
         "a task with an image needs an agent with --runtime containerd",
       );
     }
-    const identity = await findIdentity(spec.user, machine.tools);
+    const identity = await this.#identityFor(spec.user);
     const program = await findCommand(spec, identity);
     const network = spec.joined === undefined ? undefined : await networkWords(spec.joined);
     if (spec.inside !== undefined && spec.io === undefined) {
@@ -190,17 +194,21 @@ class ProcessRuntime implements Runtime {
   /** Links the pod's volumes into its sandbox, as for tasks. */
   async preparePod(spec: ContainerSpec): Promise<void> {
     checkGpus(spec);
-    const { tools, books, bootId, hierarchies } = this.#started();
+    const { books, bootId, hierarchies } = this.#started();
     // Create the record first, so that orphan cleanup can find the pod's resources.
     await books.create(spec.id, { version: 1, bootId, cgroups: await podFolders(spec.id) }, "");
     await withLimits(() => createPodCgroup(hierarchies, spec.id, spec.limits));
-    const identity = await findIdentity(spec.user, tools);
+    const identity = await this.#identityFor(spec.user);
     await this.#showVolumes(spec, identity);
     await linkMounts(spec, identity?.account);
   }
 
+  #identityFor(user: string | undefined): Promise<Identity | undefined> {
+    return findIdentity(this.#switchUser ? user : undefined, this.#started().tools);
+  }
+
   async attach(spec: ContainerSpec, volumes: readonly VolumeMount[]): Promise<void> {
-    const identity = await findIdentity(spec.user, this.#started().tools);
+    const identity = await this.#identityFor(spec.user);
     await this.#showVolumes({ ...spec, volumes }, identity);
   }
 

@@ -7,13 +7,13 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority, issue } from "../../../../src/host/tls/authority.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   openRepository,
   type Repository,
 } from "../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../src/agents/runtimes/limits.ts";
+import { createAuthority, issue } from "../../../../src/host/tls/authority.ts";
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 
