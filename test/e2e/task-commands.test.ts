@@ -1,4 +1,6 @@
 // What runs, what it writes and what it uses, as a person asks for it: `tepui ps`, `logs` and `top`.
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { type Running, startTepui, tepui } from "../support/tepui.ts";
@@ -6,11 +8,15 @@ import { type Running, startTepui, tepui } from "../support/tepui.ts";
 let cluster: TestCluster;
 let web: Running;
 let master: readonly string[];
+let resumeFile: string;
 
 beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1 });
   master = ["--master", (await cluster.ready()).api];
-  const script = 'i=0; while :; do i=$((i + 1)); echo "line $i"; echo "err $i" >&2; sleep 0.1; done';
+  // The task pauses after its third line, so that `logs --tail` reads a file that does not grow.
+  resumeFile = join(cluster.dataDirectory, "resume");
+  const pause = `while [ $i = 3 ] && [ ! -e ${resumeFile} ]; do sleep 0.1; done`;
+  const script = `i=0; while :; do i=$((i + 1)); echo "err $i" >&2; echo "line $i"; ${pause}; sleep 0.1; done`;
   web = startTepui(["run", ...master, "--name", "web", "--", script]);
   await eventually("the task to write", () => web.stdout().includes("line 3\n"));
 });
@@ -33,14 +39,11 @@ test("ps shows it, top what it uses, and logs what it wrote, from any line on", 
   expect(JSON.parse(top.stdout)).toMatchObject([{ name: "web", memoryLimitBytes: 32 * 1024 * 1024 }]);
   expect(logs.stdout).toMatch(/^line 1\nline 2\n/);
   expect(logs.stderr).toMatch(/^err 1\nerr 2\n/);
-  expect(tail).toMatchObject({
-    code: 0,
-    stdout: "",
-    stderr: expect.stringMatching(/^err \d+\n(err \d+\n)?$/),
-  });
+  expect(tail).toMatchObject({ code: 0, stdout: "", stderr: "err 3\n" });
 });
 
 test("logs -f goes on after a restart of the agent, misses no line and ends with the task", async () => {
+  await writeFile(resumeFile, "");
   const [agent] = cluster.agents;
   const logs = startTepui(["logs", ...master, "-f", "web"]);
   await eventually("the first lines", () => logs.stdout().includes("line 3\n"));
