@@ -1,5 +1,4 @@
-// The whole cluster is stopped and started on the same folder: everything that it knew is back, and its tasks have not
-// noticed.
+// Restarts the whole cluster on the same data directory. All state must be recovered and tasks must keep running.
 import { readFile } from "node:fs/promises";
 import { afterAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
@@ -14,7 +13,7 @@ let cluster: TestCluster;
 
 afterAll(() => cluster.destroy());
 
-test("stop and start of all processes: frameworks, agents, tasks and history are back", async () => {
+test("recovers frameworks, agents, tasks and history after a restart of all processes", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 2 });
   await cluster.ready();
   await completedFramework();
@@ -32,7 +31,7 @@ test("stop and start of all processes: frameworks, agents, tasks and history are
   const index = commonIndex(logs);
   const digests = logs.map((log) => rebuild(log, index));
   for (const bytes of digests)
-    expect(Buffer.compare(bytes, present(digests[0], "there are masters"))).toBe(0);
+    expect(Buffer.compare(bytes, present(digests[0], "a master's state"))).toBe(0);
   for (const task of running) expect(await isAlive(task)).toBe(true);
 
   const { dataDirectory, port } = cluster;
@@ -42,7 +41,7 @@ test("stop and start of all processes: frameworks, agents, tasks and history are
 
   const again = new HandScheduler(cluster, {
     name: "stays",
-    frameworkId: present(first.framework.id(), "it was subscribed"),
+    frameworkId: present(first.framework.id(), "the framework id"),
   });
   await again.start();
   expect(again.framework.id()).toBe(first.framework.id());
@@ -61,12 +60,12 @@ test("stop and start of all processes: frameworks, agents, tasks and history are
   await cluster.stop({ keepTasks: false });
   const later = await readLogs();
   for (const log of later) {
-    const same = Buffer.compare(rebuild(log, index), present(digests[0], "there are masters"));
-    expect(same, `the state of ${log.name} as of the stop`).toBe(0);
+    const same = Buffer.compare(rebuild(log, index), present(digests[0], "a master's state"));
+    expect(same, `the state of ${log.name} at shutdown`).toBe(0);
   }
 });
 
-/** One that has come, done its work and gone. */
+/** Runs a framework to completion and tears it down. */
 async function completedFramework(): Promise<void> {
   const framework = new Framework({ masters: cluster.apis, name: "gone" });
   await framework.start();
@@ -88,7 +87,7 @@ async function startTasks(scheduler: HandScheduler): Promise<TaskStatus[]> {
   return running;
 }
 
-/** When all updates are acknowledged. */
+/** Returns the view once all status updates are acknowledged. */
 async function settledView(scheduler: HandScheduler): Promise<unknown> {
   await eventually("all updates to be acknowledged", async () => {
     const [framework] = (await state(cluster)).frameworks;
@@ -125,7 +124,7 @@ async function state(of: TestCluster): Promise<StateView> {
   return (await getJson(`http://${(await of.leader()).api}/state`)) as StateView;
 }
 
-/** What must be the same after the restart: all but who is connected since when, and offers. */
+/** Returns the state that must survive the restart: everything except connection times and offers. */
 async function viewOf(of: TestCluster): Promise<unknown> {
   const { slaves, frameworks, completed_frameworks } = await state(of);
   return {
@@ -160,7 +159,7 @@ async function readLogs(): Promise<MemberLog[]> {
 }
 
 async function isAlive(status: TaskStatus): Promise<boolean> {
-  const pid = present(status.container_status?.executor_pid, "the status names the process");
+  const pid = present(status.container_status?.executor_pid, "the executor pid in the status");
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   return stat !== undefined && !stat.slice(stat.lastIndexOf(")") + 2).startsWith("Z");
 }

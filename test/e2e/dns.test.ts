@@ -1,4 +1,4 @@
-// A task is found by its name at every master, whoever leads, and no longer once it has ended.
+// Every master resolves a task's DNS name, across a failover, until the task terminates.
 import { Resolver } from "node:dns/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { freeNamesPorts, type NamesPorts } from "../../src/host/local-cluster.ts";
@@ -11,21 +11,21 @@ let ports: readonly NamesPorts[];
 beforeEach(async () => {
   const port = await freePorts();
   ports = await freeNamesPorts(3, port);
-  // Nobody outside is asked.
+  // No external DNS server is queried.
   cluster = await startTestCluster({ port, namesPorts: ports, masterFlags: ["--dns-forwarders", "none"] });
   await cluster.ready();
 });
 
 afterEach(() => cluster?.destroy());
 
-/** What the master says to it; its error's code if there is nothing. */
+/** Resolves the name at one master. Returns the addresses or the error code. */
 function ask(master: number, name: string): Promise<string> {
   const resolver = new Resolver({ timeout: 1_000, tries: 1 });
   resolver.setServers([`127.0.0.1:${ports[master]?.dns}`]);
   return resolver.resolve4(name).then(String, (error: NodeJS.ErrnoException) => error.code ?? "");
 }
 
-test("a task has its name at every master, also after the leader's death, until it ends", async () => {
+test("every master resolves a task's name until the task terminates, including after a failover", async () => {
   const task = startTepui(["run", "--master", cluster.apis.join(), "--name", "web", "--", "sleep 600"]);
   const name = "web.runweb.mesos";
   const all = (masters: readonly number[], answer: string) =>

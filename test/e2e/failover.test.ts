@@ -1,5 +1,5 @@
-// The leading master is killed again and again while a job runs: nothing is lost, doubled or misreported, and each new
-// leader serves offers soon.
+// Kills the leader repeatedly while a job runs. No task may be lost, duplicated or misreported, and each new leader
+// must send offers quickly.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -7,13 +7,13 @@ import { Framework, runTasks, type TaskOutcome, type TaskRequest } from "../../s
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { collectStatuses, goesBack, readLedger, recordRun, terminalStates } from "../support/task-ledger.ts";
 
-/** Rounds that must keep the promise below; on a machine that is busy with other things some may not. */
+/** The number of failovers that must meet OFFERS_MS_MAX. Some may miss it on a busy machine. */
 const ROUNDS = 5;
 const ROUNDS_MAX = 12;
 const TASKS = 300;
 const FAILING_EVERY = 5;
 const FAILING_CODE = 3;
-/** Offers must be there within this time of the kill. Milliseconds. */
+/** The longest allowed time from the kill to the first offers. */
 const OFFERS_MS_MAX = 2_000;
 
 let cluster: TestCluster;
@@ -28,7 +28,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.destroy());
 
-test("kill -9 of the leader, again and again, while tasks are launched and finish", async () => {
+test("loses and duplicates no task when the leader is killed repeatedly", async () => {
   const framework = new Framework({ masters: cluster.apis, name: "failover", failoverTimeoutSeconds: 60 });
   const errors: Error[] = [];
   framework.on("error", (error) => void errors.push(error));
@@ -36,7 +36,7 @@ test("kill -9 of the leader, again and again, while tasks are launched and finis
   const launched: string[] = [];
   let finished = 0;
   await framework.start();
-  // On a slow machine all tasks are launched before the last kill, and the job wants no more offers.
+  // On a slow machine all tasks are launched before the last kill, and the job has suppressed offers.
   framework.on("subscribed", () => void framework.revive().catch(() => undefined));
   const job = runTasks(framework, requests(), {
     attemptsMax: 3,
@@ -79,7 +79,7 @@ function requests(): TaskRequest[] {
   });
 }
 
-/** @param kills gets the moment @returns milliseconds from the kill to the first offers of the next leader */
+/** Appends the time of the kill to `kills`. Returns the milliseconds until the next leader's first offers. */
 async function killLeader(framework: Framework, kills: number[]): Promise<number> {
   const victim = await cluster.leader();
   await eventually("the framework to follow the leader", () => framework.leader() === victim.api);
@@ -94,13 +94,13 @@ async function killLeader(framework: Framework, kills: number[]): Promise<number
   const ms = Math.round((await offered) - killed);
   victim.start();
   await eventually(
-    "the killed master to be back",
+    "the killed master to restart",
     async () => (await fetch(`http://${victim.api}/health`)).ok,
   );
   return ms;
 }
 
-/** Milliseconds from each of these moments to the next election won, as the masters' logs have it. */
+/** Returns the milliseconds from each timestamp to the next won election, according to the masters' logs. */
 async function electionTimes(sinceMs: readonly number[]): Promise<readonly number[]> {
   const logs = cluster.masters.map(({ name }) => join(cluster.dataDirectory, "logs", `${name}.log`));
   const lines = (await Promise.all(logs.map((log) => readFile(log, "utf8")))).join("\n").split("\n");
@@ -126,7 +126,7 @@ function checkOutcomes(outcomes: readonly TaskOutcome[]): void {
   }
 }
 
-/** A task that is said to have ended ran once; one that nobody knows never ran. */
+/** A task reported as finished or failed must have run exactly once. Any other task must not have run. */
 async function checkLedger(
   launched: readonly string[],
   statuses: ReturnType<typeof collectStatuses>,

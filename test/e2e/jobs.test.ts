@@ -1,4 +1,4 @@
-// `tepui job` as a person uses it, while the process that has started the tasks is killed.
+// Tests `tepui job` while the process that launched the tasks is killed.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -19,7 +19,7 @@ function job(...words: readonly string[]): Promise<Ended> {
   return tepui(["job", ...words.slice(0, 1), ...services, ...words.slice(1)]);
 }
 
-test("each task of a run runs once, the next job follows, and what they wrote stays", async () => {
+test("runs each task once, starts the dependent job and keeps the output", async () => {
   const inFolder = (name: string) => join(cluster.dataDirectory, name);
   const [file, begun, go] = [inFolder("jobs.yaml"), inFolder("begun"), inFolder("go")];
   const many = `echo $TEPUI_INDEX >> ${begun}; until [ -e ${go} ]; do sleep 0.1; done; echo done $TEPUI_INDEX`;
@@ -28,7 +28,7 @@ test("each task of a run runs once, the next job follows, and what they wrote st
     `- { id: next, run: { cmd: echo after, cpus: 0.1, mem: 32 }, dependencies: [{ id: many }] } # comes after
 - { id: many, run: { cmd: ${JSON.stringify(many)}, cpus: 0.1, mem: 32, instances: 3 } }`,
   );
-  await eventually("the jobs to be there", async () => (await job("apply", file)).code === 0);
+  await eventually("the jobs to be created", async () => (await job("apply", file)).code === 0);
   expect((await job("run", "--name", "many", "-d")).code).toBe(0);
   const marks = async () => (await readFile(begun, "utf8")).trim().split("\n").sort();
   await eventually("all tasks to run", async () => (await marks()).length === 3);

@@ -1,5 +1,4 @@
-// The framework of the README on a real cluster: it keeps its copies running whatever ends them, through the death of
-// the leader too.
+// Runs the README's framework on a real cluster. It must replace terminated tasks, including after a leader failover.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { keepRunning } from "../../src/frameworks/examples/keep-running.ts";
@@ -17,7 +16,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.destroy());
 
-test("the framework in the README keeps its copies running, through a restart of its own too", async () => {
+test("the README's framework keeps its tasks running across its own restart and a failover", async () => {
   const start = () =>
     keepRunning(cluster.apis.join(), COPIES, "exec sleep 600", join(cluster.dataDirectory, "framework-id"));
   const before = await start();
@@ -35,13 +34,13 @@ test("the framework in the README keeps its copies running, through a restart of
   await leader.end("SIGKILL");
   const [two = ""] = second;
   await eventually("the framework to follow the leader", () => framework.leader() !== leader.api);
-  await eventually("the kill to be taken", () => framework.kill(two).then(() => true));
+  await eventually("the kill to be accepted", () => framework.kill(two).then(() => true));
   const third = await copies(framework, two);
   expect(third.filter((id) => second.includes(id))).toHaveLength(COPIES - 1);
   await framework.stop({ teardown: true });
 });
 
-/** Ids of the running copies, once there are as many as there should be and the one that was killed is not among them. */
+/** Waits until the desired number of tasks run, excluding `killed`, and returns their ids. */
 function copies(framework: Framework, killed = ""): Promise<readonly string[]> {
   return eventually("all copies to run", async () => {
     const state = (await getJson(`http://${framework.leader()}/state`)) as State;

@@ -1,5 +1,5 @@
-// What keeps apps running may die: its process starts again beside the masters, knows all that runs, and goes on. So it is with the
-// leading master, in the middle of an upgrade too.
+// Kills the services process and the leading master, including during a rolling update. The restarted process must
+// recover its instances and continue.
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ interface App {
   readonly deployments: readonly unknown[];
 }
 
-/** What runs, once nothing is left to do and there are as many. */
+/** Waits until `count` instances run and no deployment is in progress, and returns them. */
 function running(count: number): Promise<readonly string[]> {
   return eventually(`${count} instances to run`, async () => {
     const { app } = (await getJson(`${api}/v2/apps/web`)) as { readonly app: App };
@@ -40,7 +40,10 @@ async function change(app: object, id = "web"): Promise<void> {
   expect(answer.status).toBe(200);
 }
 
-/** Tasks that have a process with this variable, whatever anybody says of them. */
+/**
+ * Finds the tasks that have a process with this environment variable. Reads /proc, so it does not depend on reported
+ * state.
+ */
 async function tasksWith(variable: string): Promise<ReadonlySet<string>> {
   const pids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name));
   const texts = await Promise.all(
@@ -50,19 +53,19 @@ async function tasksWith(variable: string): Promise<ReadonlySet<string>> {
   return new Set(environments.flatMap((each) => each.filter((line) => line.startsWith("MESOS_TASK_ID="))));
 }
 
-test("instances outlive the process that started them, and its next life changes them further", async () => {
+test("instances survive a restart of the services process, which can then scale them", async () => {
   const web = { id: "/web", cmd: "exec sleep 600", cpus: 0.1, mem: 32, instances: 3 };
-  await eventually("the services to take an app", () => postJson(`${api}/v2/apps`, web));
+  await eventually("the app to be accepted", () => postJson(`${api}/v2/apps`, web));
   const before = await running(3);
   const pid = cluster.services?.pid() ?? 0;
   process.kill(pid, "SIGKILL");
-  await eventually("another process", () => ![undefined, pid].includes(cluster.services?.pid()));
+  await eventually("the services process to restart", () => ![undefined, pid].includes(cluster.services?.pid()));
   expect(await running(3)).toEqual(before);
   await change({ instances: 4 });
   expect(await running(4)).toEqual(expect.arrayContaining([...before]));
 });
 
-test("an upgrade goes on when its process and the leading master are killed, and has never too few or too many", async () => {
+test("a rolling update stays within its capacity limits when the services process and the leader are killed", async () => {
   const own = `TEST_OF=${process.pid}`;
   const env = { TEST_OF: `${process.pid}` };
   await change({ env: { ...env, OLD_OF: `${process.pid}` }, instances: 3 });
@@ -72,7 +75,7 @@ test("an upgrade goes on when its process and the leading master are killed, and
   const leader = await cluster.leader();
   await leader.end("SIGKILL");
   const seen = new Set<number>();
-  await eventually("the new version alone", async () => {
+  await eventually("the old version to stop", async () => {
     seen.add((await tasksWith(own)).size);
     return (await tasksWith(`OLD_OF=${process.pid}`)).size === 0;
   });
@@ -83,7 +86,7 @@ test("an upgrade goes on when its process and the leading master are killed, and
   expect(Math.max(...seen)).toBeLessThanOrEqual(6);
 });
 
-test("instances on an agent that is drained end when others run elsewhere", async () => {
+test("stops instances on a draining agent only after their replacements run", async () => {
   const slaves = async (): Promise<readonly Slave[]> =>
     ((await getJson(`http://${(await cluster.leader()).api}/slaves`)) as { slaves: readonly Slave[] }).slaves;
   const { api: leader } = await cluster.leader();
@@ -91,7 +94,7 @@ test("instances on an agent that is drained end when others run elsewhere", asyn
   const drain_agent = { agent_id: { value: agent?.id } };
   await postJson(`http://${leader}/api/v1`, { type: "DRAIN_AGENT", drain_agent });
   const seen = new Set<number>();
-  await eventually("the agent to be empty", async () => {
+  await eventually("the agent to be drained", async () => {
     seen.add((await tasksWith(`TEST_OF=${process.pid}`)).size);
     return (await slaves()).find(({ id }) => id === agent?.id)?.drain_info?.state === "DRAINED";
   });
@@ -105,7 +108,7 @@ interface Slave {
   readonly drain_info?: { readonly state: string };
 }
 
-test("a new version finds the data of the old one on its volume, which goes with the app", async () => {
+test("keeps a persistent volume across an update and destroys it with the app", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-data-"));
   const db = {
     id: "/data/db",
@@ -128,7 +131,7 @@ test("a new version finds the data of the old one on its volume, which goes with
   await change({ env: { V: "2" } }, "data/db?force=true");
   expect(await seenBy("2")).toBe("1\n2\n");
   await fetch(`${api}/v2/apps/data/db?force=true`, { method: "DELETE" });
-  await eventually("nothing to be reserved", async () => {
+  await eventually("all reservations to be released", async () => {
     const { slaves } = (await getJson(`http://${(await cluster.leader()).api}/slaves`)) as {
       readonly slaves: readonly { readonly reserved_resources?: object }[];
     };

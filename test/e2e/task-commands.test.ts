@@ -1,4 +1,4 @@
-// What runs, what it writes and what it uses, as a person asks for it: `tepui ps`, `logs` and `top`.
+// Tests `tepui ps`, `logs` and `top` against a running task.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -26,7 +26,7 @@ afterAll(async () => {
   await cluster.destroy();
 });
 
-test("ps shows it, top what it uses, and logs what it wrote, from any line on", async () => {
+test("ps lists the task, top shows its usage, and logs prints all or the tail of its output", async () => {
   const [ps, none, top, logs, tail] = await Promise.all([
     tepui(["ps", ...master, "web"]),
     tepui(["ps", ...master, "nothing", "--json"]),
@@ -42,15 +42,15 @@ test("ps shows it, top what it uses, and logs what it wrote, from any line on", 
   expect(tail).toMatchObject({ code: 0, stdout: "", stderr: "err 3\n" });
 });
 
-test("logs -f goes on after a restart of the agent, misses no line and ends with the task", async () => {
+test("logs -f misses no line across an agent restart and exits with the task", async () => {
   await writeFile(resumeFile, "");
   const [agent] = cluster.agents;
   const logs = startTepui(["logs", ...master, "-f", "web"]);
   await eventually("the first lines", () => logs.stdout().includes("line 3\n"));
   await agent?.end("SIGKILL");
-  await eventually("word of it", () => logs.stderr().includes("lost the connection to the agent"));
+  await eventually("the disconnect message", () => logs.stderr().includes("lost the connection to the agent"));
   agent?.start();
-  await eventually("word of its return", () => logs.stderr().includes("reconnected to the agent"));
+  await eventually("the reconnect message", () => logs.stderr().includes("reconnected to the agent"));
   web.child.kill("SIGINT");
   const { code, stdout } = await logs.ended;
   const lines = stdout.trimEnd().split("\n");

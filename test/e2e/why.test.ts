@@ -1,5 +1,5 @@
-// `tepui why` on a real cluster: a framework that gets no offers is told who holds them, what it refused itself, and what
-// its task lacks; later the same is asked of the log, as of that moment.
+// Tests `tepui why` on a real cluster. It must explain why a framework gets no offers, both live and at an earlier log
+// position.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, type Offer, taskInfo } from "../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.destroy());
 
-test("who hoards, who refused, what does not fit: now, and later from the log", async () => {
+test("explains hoarded offers, decline filters and insufficient resources, live and from the log", async () => {
   const hoarded: Offer[] = [];
   const hoarder = new Framework({ masters: cluster.apis, name: "hoarder" });
   hoarder.on("offers", (offers) => void hoarded.push(...offers));
@@ -33,14 +33,14 @@ test("who hoards, who refused, what does not fit: now, and later from the log", 
   const index = await lastIndex();
 
   const [offer] = hoarded;
-  if (offer === undefined) throw new Error("there was an offer");
+  if (offer === undefined) throw new Error("expected an offer");
   const request = { id: "sleeper", cpus: 1, mem: 64, command: "sleep 1000" };
   await hoarder.accept(
     [offer],
     [{ type: "LAUNCH", launch: { task_infos: [taskInfo("sleeper", request, offer)] } }],
     3_600,
   );
-  await eventually("the rest to be refused by both", async () => {
+  await eventually("both frameworks to decline the remaining resources", async () => {
     const text = await ask("waiting");
     return /the framework itself refused cpus:3; .* for role \*, for another (59|60) min/.test(text);
   });
@@ -73,7 +73,7 @@ test("who hoards, who refused, what does not fit: now, and later from the log", 
   });
 });
 
-test("what is asked wrongly says what to do", async () => {
+test("suggests --master when the master is unreachable", async () => {
   const unknown = await tepui(["why", "nobody", "--master", "127.0.0.1:1"]);
   expect(unknown.stderr).toContain("set its address with --master host:port");
 });

@@ -1,5 +1,5 @@
-// The dashboards in a process of their own, as browsers are: what they read would otherwise weigh on the frameworks'.
-// With the first message from its parent they close, and it hears how many answers were read.
+// Runs the dashboards in a child process, so that they do not slow down the frameworks. On the parent's first message
+// it closes them and replies with the number of responses read.
 import { Dashboards } from "./dashboards.ts";
 
 const { masters, count } = JSON.parse(process.argv[2] ?? "") as {

@@ -1,4 +1,4 @@
-// People who keep a page open: each subscribes to the operator's events, reads the whole state, and begins again.
+// Simulates open dashboards. Each repeatedly subscribes to operator events and reads the cluster state.
 const PATHS = ["/state", "/tasks?limit=100", "/metrics/snapshot", "/frameworks"];
 const SUBSCRIBED_MS = 500;
 
@@ -7,7 +7,7 @@ export class Dashboards {
   #isOver = false;
   readonly #running: readonly Promise<void>[];
 
-  /** @param masters `host:port` of each, asked in turn */
+  /** @param masters `host:port` addresses, queried round-robin */
   constructor(masters: readonly string[], count: number) {
     this.#running = Array.from({ length: count }, (_, i) => this.#watch(masters, i));
   }
@@ -27,13 +27,13 @@ export class Dashboards {
         await response.arrayBuffer();
         this.answers += response.ok ? 1 : 0;
       } catch {
-        // The master is down: the next one answers.
+        // The master is down, so try the next one.
         await new Promise((resolve) => setTimeout(resolve, 100));
       }
     }
   }
 
-  /** For a moment, as with a page that is loaded anew. */
+  /** Subscribes briefly, like a page that is being reloaded. */
   async #subscribe(master: string): Promise<void> {
     const given = new AbortController();
     const response = await fetch(`http://${master}/api/v1`, {

@@ -1,5 +1,5 @@
-// A whole cluster of real processes on a busy machine, kept at it: dashboards are open, jobs come, clocks jump, an agent is
-// restarted with wrong flags, leaders are killed; and every framework keeps its tasks.
+// An endurance test of real processes on a busy machine, with open dashboards, jobs, clock jumps, a misconfigured agent
+// and killed leaders. No framework may lose a task.
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
@@ -92,7 +92,7 @@ class Endurance {
     try {
       for (const each of held) await each.start();
       await this.#whole(held);
-      this.#plan.say(`${idleTasks} and ${realTasks} tasks run`);
+      this.#plan.say(`${idleTasks} idle and ${realTasks} real tasks are running`);
       const before = await this.#leadersElected();
       await this.#keepAtIt();
       const elected = (await this.#leadersElected()) - before;
@@ -111,7 +111,7 @@ class Endurance {
 
   async #whole(held: readonly HeldTasks[]): Promise<void> {
     const telling = setInterval(() => {
-      this.#plan.say(held.map(({ name, running }) => `${name}: ${running} run`).join(", "));
+      this.#plan.say(held.map(({ name, running }) => `${name}: ${running} running`).join(", "));
     }, PROGRESS_MS);
     try {
       await eventually("all tasks to run", () => held.every((each) => each.isWhole()), PATIENCE_MS);
@@ -136,13 +136,13 @@ class Endurance {
     const plan: IdleAgentsPlan = { masters: this.#cluster.apis, agents, cpus: 1_000 };
     const child = fork(join(import.meta.dirname, "idle-agents.ts"), [JSON.stringify(plan)]);
     child.once("exit", (code) => {
-      if (code !== 0) this.#complaints.push(`the idle agents have ended with code ${code}`);
+      if (code !== 0) this.#complaints.push(`the idle agents exited with code ${code}`);
     });
     await once(child, "message");
     return child;
   }
 
-  /** One trouble after the other while jobs come and go; each at least once. */
+  /** Injects the faults in rotation, each at least once, while jobs run. */
   async #keepAtIt(): Promise<void> {
     const until = performance.now() + this.#plan.seconds * 1_000;
     const isOver = (): boolean => performance.now() >= until;
@@ -177,7 +177,7 @@ class Endurance {
       }
       await framework.stop({ teardown: true });
       this.#jobs += 1;
-      this.#plan.say(`job ${this.#jobs}: ${outcomes.length} tasks have ended`);
+      this.#plan.say(`job ${this.#jobs}: ${outcomes.length} tasks terminated`);
     } while (!isOver());
   }
 
@@ -186,14 +186,14 @@ class Endurance {
     this.#jumps += 1;
   }
 
-  /** Of all masters and the real agents. Milliseconds. */
+  /** Sets the clock offset of all masters and real agents. */
   async #setAhead(ms: number): Promise<void> {
     this.#plan.say(`clocks are ${ms / HOUR_MS} h ahead`);
     await writeFile(join(this.#folder, "next"), String(ms));
     await rename(join(this.#folder, "next"), join(this.#folder, "ahead"));
   }
 
-  /** With less than its tasks need it must refuse to start, and leave them alone. */
+  /** An agent with fewer resources than its tasks use must refuse to start and leave the tasks running. */
   async #restartWithWrongFlags(): Promise<void> {
     const [agent] = this.#cluster.agents;
     if (agent === undefined) throw new Error("there is no real agent");
@@ -209,9 +209,9 @@ class Endurance {
     words.push("--runtime", "process");
     const wrong = spawn(program, [...rest, ...words], { stdio: "ignore" });
     const [code] = await once(wrong, "exit");
-    if (code === 0 || code === null) this.#complaints.push(`an agent with wrong flags ended with ${code}`);
+    if (code === 0 || code === null) this.#complaints.push(`the misconfigured agent exited with ${code}`);
     else this.#refusals += 1;
-    this.#plan.say(`an agent with wrong flags ended with ${code}`);
+    this.#plan.say(`the misconfigured agent exited with ${code}`);
     agent.start();
   }
 
@@ -222,11 +222,11 @@ class Endurance {
     this.#kills += 1;
     const killed = performance.now();
     await eventually("the next leader", async () => (await this.#term()) > term, PATIENCE_MS);
-    this.#plan.say(`leader killed, the next one after ${Math.round(performance.now() - killed)} ms`);
+    this.#plan.say(`leader killed; new leader after ${Math.round(performance.now() - killed)} ms`);
     leader.start();
   }
 
-  /** By the masters' own logs: where votes were split a term passes without a leader. */
+  /** Counts elections in the masters' logs. Terms would overcount, because a split vote elects no leader. */
   async #leadersElected(): Promise<number> {
     await this.#term();
     const logs = this.#cluster.masters.map(({ name }) =>

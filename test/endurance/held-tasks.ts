@@ -1,4 +1,4 @@
-// A framework whose tasks are to live on through everything.
+// A framework with long-running tasks that must survive every fault.
 import { Framework, hasEnded, type OfferConstraint, runTasks } from "../../src/frameworks/sdk/index.ts";
 
 const RECONCILE_MS = 1_000;
@@ -8,7 +8,7 @@ export interface HeldTasksOptions {
   readonly masters: readonly string[];
   readonly name: string;
   readonly count: number;
-  /** On which agents. */
+  /** Selects the agents. */
   readonly where: OfferConstraint;
 }
 
@@ -55,7 +55,7 @@ export class HeldTasks {
     return this.#running.size === this.#options.count;
   }
 
-  /** Those of which the cluster does not say that they run. */
+  /** Returns the tasks that reconciliation does not report as running. */
   async missing(): Promise<readonly string[]> {
     const missing = new Set(this.#running);
     const onUpdate = (status: Parameters<typeof hasEnded>[0]): void => {

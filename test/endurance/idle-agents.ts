@@ -1,5 +1,5 @@
-// Many agents in one process, each the real one but for what it runs: a command only lasts as long as its `sleep` says.
-// Tells its parent when all are registered.
+// Runs many real agents in one process with a fake runtime, in which a task lasts for the duration of its `sleep`
+// command. Notifies the parent when all have registered.
 
 import { createAgent } from "../../src/agents/agent.ts";
 import type { ContainerExit, Runtime } from "../../src/agents/runtime.ts";
@@ -77,7 +77,7 @@ const agents = Array.from({ length: plan.agents }, (_, i) =>
       sandboxMount: "/mnt/mesos/sandbox",
     },
     onEnd: ({ reason }) => {
-      process.stderr.write(`idle-${i} has ended: ${reason}\n`);
+      process.stderr.write(`idle-${i} stopped: ${reason}\n`);
       process.exit(1);
     },
   }),

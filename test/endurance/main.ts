@@ -1,4 +1,5 @@
-// `npm run endure`: a busy cluster of real processes for as long as you like. Ends with code 1 if anything was lost.
+// `npm run endure`: runs the endurance test for a given duration. Exits with 1 if a task was lost or a leader was
+// replaced unexpectedly.
 import { parseArgs } from "node:util";
 import { endure } from "./endure.ts";
 

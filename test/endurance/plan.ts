@@ -1,21 +1,21 @@
-// What the processes of an endurance run are told.
+// The parameters and the report of an endurance run.
 export interface IdleAgentsPlan {
   readonly masters: readonly string[];
   readonly agents: number;
-  /** Of each. */
+  /** Per agent. */
   readonly cpus: number;
 }
 
 export interface EndurancePlan {
-  /** How long the cluster is kept at it. */
+  /** How long faults are injected. */
   readonly seconds: number;
-  /** Tasks that have to live through all of it on agents that only speak the protocol, and on two real ones. */
+  /** The numbers of long-running tasks on the agents with a fake runtime and on the two real agents. */
   readonly idleTasks: number;
   readonly realTasks: number;
-  /** Of each of the jobs that come one after the other. */
+  /** Tasks per job. Jobs run one at a time. */
   readonly jobTasks: number;
   readonly dashboards: number;
-  /** Programs beside it that take all the CPU they get. */
+  /** The number of CPU-bound background processes. */
   readonly busyLoops: number;
   say(line: string): void;
 }
@@ -24,11 +24,11 @@ export interface EnduranceReport {
   /** Finished jobs. */
   readonly jobs: number;
   readonly leadersKilled: number;
-  /** Leaders that were replaced though nobody killed them. */
+  /** Leaders that were replaced without being killed. */
   readonly leadersGivenUp: number;
   readonly clockJumps: number;
   readonly wrongFlagsRefused: number;
   readonly answersRead: number;
-  /** What was not as it has to be; empty if all went well. */
+  /** Empty if the run passed. */
   readonly complaints: readonly string[];
 }

@@ -19,7 +19,7 @@ const IMAGES = [
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
 
-/** @returns the `hosts.toml` that makes this registry stand for all others */
+/** @returns a `hosts.toml` that redirects all pulls to this registry */
 export async function serveImages(machine: Machine, directory: string): Promise<string> {
   // The test cannot reach the machine's network, so it fills the storage through a registry on its own loopback.
   const loader = await startRegistry(directory);

@@ -1,6 +1,6 @@
-// A machine made of namespaces, with its own network, hostname, process ids, /etc, /run, /var/lib and /usr/local/bin.
-// Programs run on it with
-// their default paths and ports. Every process on it ends with its init, and the init ends with the process that booted it.
+// A simulated machine made of Linux namespaces, with its own network, hostname, process ids, /etc, /run, /var/lib and
+// /usr/local/bin. Programs use their default paths and ports. All its processes exit with its init, which exits with
+// the process that booted it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
@@ -18,12 +18,12 @@ export interface MachineOptions {
   /** Arguments that run a program in its network namespace. */
   readonly network: readonly string[];
   readonly nameserver: string;
-  /** Of every program on it. Nothing is inherited from the test. */
+  /** The environment of every program on the machine. Nothing is inherited from the test. */
   readonly env: Environment;
 }
 
 export interface ProgramOptions {
-  /** As the machine sees it; its home directory by default. */
+  /** A path on the machine. Defaults to its home directory. */
   readonly cwd?: string;
   readonly env?: Environment;
 }
@@ -90,7 +90,7 @@ export class Machine {
     ];
   }
 
-  /** Where the test finds a file of the machine. */
+  /** Maps a path on the machine to a path that the test can access. */
   path(absolute: string): string {
     return `/proc/${this.#init}/root${absolute}`;
   }
@@ -104,7 +104,7 @@ export class Machine {
     await writeFile(this.path(path), text, { mode });
   }
 
-  /** Runs a bash script to its end. */
+  /** Runs a bash script and waits for it to exit. */
   async shell(script: string, options: ProgramOptions = {}): Promise<Ended> {
     const [program = "", ...args] = [...this.inside(options), "bash", "--norc", "-c", script];
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
@@ -123,7 +123,7 @@ export class Machine {
     return stdout;
   }
 
-  /** @param name of its log file */
+  /** @param name the name of the log file */
   start(name: string, command: readonly string[], options: ProgramOptions = {}): Daemon {
     const file = join(this.#options.directory, "logs", `${name}.log`);
     const log = openSync(file, "a");

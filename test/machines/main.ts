@@ -1,4 +1,4 @@
-// Starts the secured three-machine cluster of the tests for trials by hand, until Ctrl-C or SIGTERM. Needs root.
+// Starts the tests' secured three-machine cluster for manual testing, until Ctrl-C or SIGTERM. Needs root.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { untilStopped } from "../../src/cli/stopping.ts";

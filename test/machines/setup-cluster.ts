@@ -1,5 +1,5 @@
-// A secured cluster as docs/guides/installation.md makes it: `tepui setup` on a workstation, its directories copied to three servers, and a
-// master, the services and an agent on each, started by the command lines of the generated systemd units.
+// A secured cluster deployed as in docs/guides/installation.md: `tepui setup` runs on a workstation and its output is copied to
+// three servers. Each runs a master, the services and an agent, using the commands of the generated systemd units.
 import { cp, readdir, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { present } from "../../src/kernel/assert.ts";
@@ -13,13 +13,13 @@ const START_TIMEOUT_MS = 100_000;
 const INSTALL_STEP = /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ systemctl enable --now (.+)$/gm;
 
 export interface SetupCluster extends Site {
-  /** The directory that `tepui setup` made. All machines see it. */
+  /** The directory that `tepui setup` created. It is visible on all machines. */
   readonly production: string;
   /** The variables of `production/admin/env`. */
   readonly admin: Environment;
   /** By hostname and unit, as in `host-1/tepui-agent`. */
   readonly units: ReadonlyMap<string, Daemon>;
-  /** The variables of a user who has a new token and no certificate. */
+  /** Creates a token and returns the environment of a user with that token and no certificate. */
   user(principal: string, role: string): Promise<Environment>;
 }
 
@@ -76,7 +76,7 @@ function workDirectory(site: Site, server: Machine): string {
   return `/var/lib/tepui/${site.name}-${server.hostname}`;
 }
 
-/** Does what the `scp` and `systemctl` lines in the output of `tepui setup` would do. */
+/** Emulates the `scp` and `systemctl` commands in the output of `tepui setup`. */
 export async function followSteps(site: Site, steps: string): Promise<ReadonlyMap<string, Daemon>> {
   const units = new Map<string, Daemon>();
   for (const [, from = "", host, to = "", files = ""] of steps.matchAll(INSTALL_STEP)) {

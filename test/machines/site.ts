@@ -23,7 +23,10 @@ export interface Site {
   destroy(): Promise<void>;
 }
 
-/** @param label distinguishes the sites of one process @param command the `tepui` to install */
+/**
+ * @param label distinguishes the sites of one process
+ * @param command the `tepui` to install
+ */
 export async function createSite(label: string, serverCount: number, command = TEPUI_COMMAND): Promise<Site> {
   await removeLeftovers();
   const name = `${labName()}-${label}`;

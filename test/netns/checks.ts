@@ -1,5 +1,5 @@
-// What must hold when a lab has been through its faults: what clients saw has an order, what they were promised is
-// there, all logs are one log, and every task ended once.
+// Checks a lab after its faults: client histories are linearizable, acknowledged writes are durable, all logs match,
+// and every task has one terminal state.
 import assert from "node:assert/strict";
 import {
   checkLinearizable,
@@ -25,11 +25,11 @@ export interface Findings {
   readonly tasks: number;
   /** Index up to which all logs were compared. */
   readonly index: number;
-  /** False if the order of all flags together was not found within the limit of the search. */
+  /** False if the linearizability check of the whole flag history reached its search limit. */
   readonly wholeChecked: boolean;
 }
 
-/** @param folder with the masters' data directories, all of them stopped */
+/** @param dir contains the data directories of the masters, which must be stopped */
 export async function checkAll(
   folder: string,
   clients: readonly EndOfClient[],
@@ -44,7 +44,7 @@ export async function checkAll(
   expectOrder(registerModel(), registers, checkLinearizable(registerModel(), registers));
   const whole = checkLinearizable(flagsModel, flags);
   if (whole.ok !== true) {
-    // Of single flags a wrong history is easier to read, and a long one to search.
+    // Per-flag histories are faster to search and give more readable counterexamples.
     const single = flagByFlag(flags);
     expectOrder(registerModel(), single, checkLinearizable(registerModel(), single));
   }
@@ -70,16 +70,16 @@ function expectOrder<State, In, Out>(
   verdict: Verdict<In, Out>,
 ): void {
   if (verdict.ok === false) throw new Error(showWitness(model, verdict.witness));
-  assert.equal(verdict.ok, true, `the search was given up among ${history.length} operations`);
+  assert.equal(verdict.ok, true, `the linearizability check reached its search limit on ${history.length} operations`);
 }
 
-/** As an operator would: checksums, continuity and digests, by the command. */
+/** Verifies checksums, continuity and digests with `tepui log verify`. */
 async function verifyLog(directory: string): Promise<void> {
   const { code, stdout, stderr } = await tepui(["log", "verify", directory]);
   assert.equal(code, EXIT.done, `${directory}: ${stdout} ${stderr}`);
 }
 
-/** Entries at the same index are the same, and so is the state that they lead to. */
+/** Checks that all logs have the same entries and produce the same state. */
 function checkLogs(logs: readonly MemberLog[]): number {
   const index = commonIndex(logs);
   const [first, ...others] = logs;
@@ -98,7 +98,10 @@ function checkLogs(logs: readonly MemberLog[]): number {
   return index;
 }
 
-/** A flag whose setting was answered is there unless somebody asked to clear it; one that was cleared is not. */
+/**
+ * A flag whose set was acknowledged must exist unless a client tried to clear it. A flag whose clear was acknowledged
+ * must not exist.
+ */
 function checkPromises(logs: readonly MemberLog[], index: number, flags: EndOfClient["flags"]): void {
   const [log] = logs;
   if (log === undefined) return;
@@ -109,14 +112,16 @@ function checkPromises(logs: readonly MemberLog[], index: number, flags: EndOfCl
   const maybeCleared = named(clears);
   const cleared = named(clears.filter(({ answer }) => answer !== null));
   const set = named(flags.filter(({ input, answer }) => input.kind === "set" && answer !== null));
-  for (const flag of set) if (!maybeCleared.has(flag)) assert(present.has(flag), `${flag} was promised`);
-  for (const flag of cleared) assert(!present.has(flag), `${flag} was cleared`);
+  for (const flag of set) if (!maybeCleared.has(flag)) assert(present.has(flag), `${flag} was acknowledged but is missing`);
+  for (const flag of cleared) assert(!present.has(flag), `${flag} was cleared but still exists`);
 }
 
-/** Ends of a launch that was lost on its way, which may happen to each attempt. The ledger has to agree. */
+/** The states of a launch that was lost in transit, which can happen to every attempt. The ledger must show no run. */
 const NEVER_RAN: ReadonlySet<string> = new Set(["TASK_UNKNOWN", "TASK_DROPPED"]);
 
-/** Every task that was launched has one end, and ran once at the most; every task of the job succeeded or failed as told. */
+/**
+ * Checks that every launched task has one terminal state and ran at most once, and that each had the expected outcome.
+ */
 async function checkTasks(folder: string, job: JobReport): Promise<void> {
   assert.deepEqual(job.errors, []);
   for (const { id, state } of job.outcomes) {
@@ -138,7 +143,7 @@ async function checkTasks(folder: string, job: JobReport): Promise<void> {
   for (const taskId of runs.keys()) assert(job.launched.includes(taskId), taskId);
 }
 
-/** Asked about a task whose end is known and acknowledged, the cluster says that it knows none. */
+/** Drops the TASK_UNKNOWN that reconciliation returns after a task's terminal update was acknowledged. */
 function withoutForgetting(statuses: readonly TaskStatus[]): readonly TaskStatus[] {
   const first = statuses.findIndex(hasEnded);
   return statuses.filter(

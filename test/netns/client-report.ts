@@ -1,4 +1,4 @@
-// What a client of the lab is told, and what it tells.
+// The messages between the lab and its client processes.
 import type { FlagsInput, RegisterInput } from "../../simulations/checkers/linearizability-models.ts";
 import type { History } from "../../simulations/history.ts";
 
@@ -15,18 +15,18 @@ export type ClientRegisterInput = RegisterInput<string | number | null>;
 export type RegisterHistory = History<ClientRegisterInput, string | number | null>;
 export type FlagHistory = History<FlagsInput, readonly string[] | null>;
 
-/** What the client sends. */
+/** A message from a client. */
 export type ClientReport =
-  /** Sent now and then. */
+  /** Sent periodically. */
   | { readonly kind: "progress"; readonly answered: number }
   | {
       readonly kind: "end";
       readonly registers: ReturnType<RegisterHistory["operations"]>;
       readonly flags: ReturnType<FlagHistory["operations"]>;
-      /** Answers that no order could explain. */
+      /** Unexpected error responses. */
       readonly problems: readonly string[];
     };
 
-/** Names of frameworks that are flags. */
+/** The name prefix of frameworks that act as flags. */
 export const FLAG_PREFIX = "flag-";
 export const FLAGS_KEY = "frameworks";

@@ -1,6 +1,6 @@
-// A client of the lab as a process of its own: asks masters at random for reads and writes, tells the process that
-// started it what it saw, and ends when that says so. Registers are frameworks that all clients subscribe in turn, the
-// value being a label; flags are frameworks that come and go.
+// A lab client process. It sends reads and writes to random masters until its parent stops it, then reports its
+// history. A register is a framework that all clients resubscribe, with a label as its value. A flag is a framework
+// that is added and removed.
 import { setTimeout as sleep } from "node:timers/promises";
 import { History } from "../../simulations/history.ts";
 import { between, chance, pick, seededRandom } from "../../src/kernel/random.ts";
@@ -14,15 +14,15 @@ import {
 } from "./client-report.ts";
 import { callOnce, subscribeOnce, type Told } from "./operations.ts";
 
-/** Each does one operation after the other, with a name of its own. */
+/** Each worker has its own name and runs its operations sequentially. */
 const WORKERS = 3;
-/** Between two operations of a worker. Milliseconds. */
+/** The pause between a worker's operations. */
 const PAUSE_MS = 40;
-/** Makes entries big enough to matter to a full disk. Characters. */
+/** Makes log entries large enough to hit a full disk. */
 const PADDING = "x".repeat(3_000);
-/** With more flags than this none is added. */
+/** No flag is added once this many exist. */
 const FLAGS_MAX = 12;
-/** A call is sent to so many masters in turn as long as none of them can have carried it out. */
+/** A call is retried on another master only if it definitely had no effect. */
 const ATTEMPTS_MAX = 3;
 const PROGRESS_EVERY = 5;
 const LAST_READS_MAX = 20;
@@ -53,7 +53,7 @@ process.on("message", () => {
 process.on("disconnect", () => process.exit(1));
 
 await Promise.all(Array.from({ length: WORKERS }, (_, i) => work(`${plan.name}.${i + 1}`)));
-// What came of everything is part of what was seen.
+// A final read adds the result of all operations to the history.
 for (let attempt = 0; attempt < LAST_READS_MAX && !(await read(plan.name)); attempt++)
   await sleep(LAST_READ_PAUSE_MS);
 const report: ClientReport = {
@@ -81,18 +81,18 @@ function send(message: ClientReport): void {
   process.send?.(message);
 }
 
-/** Of this machine since its start, the same for all processes. Microseconds. */
+/** Returns the machine's monotonic time, which all processes share. */
 function machineMicros(): number {
   return Number(process.hrtime.bigint() / 1_000n);
 }
 
-/** Whether it was answered. */
+/** Returns whether the read succeeded. */
 async function read(worker: string): Promise<boolean> {
   const asked = plan.registers.map((id) => ({ id, call: registers.call(worker, id, { kind: "read" }) }));
   const list = flags.call(worker, FLAGS_KEY, { kind: "list" });
   const told = await tryMasters((master) => callOnce(master, "/api/v1", { type: "GET_FRAMEWORKS" }));
   if (told.kind !== "answered") {
-    // It changed nothing and told nothing.
+    // A failed read has no effect and observes nothing.
     for (const { call } of asked) call.refused();
     list.refused();
     return false;
@@ -129,7 +129,7 @@ async function setFlag(worker: string): Promise<void> {
   seen.set(flag, event.subscribed.framework_id.value);
 }
 
-/** A master that finds no such framework has told something as well. */
+/** A "framework not found" response counts as a read of the flag. */
 async function clearFlag(worker: string): Promise<void> {
   const [flag, id] = seen.size === 0 ? [] : pick(random, [...seen]);
   if (flag === undefined) return;
@@ -144,7 +144,7 @@ async function clearFlag(worker: string): Promise<void> {
   if (told.kind === "wrong" || told.kind === "refused") call.refused();
 }
 
-/** Any master first, deposed ones among them; then the one that it names, or another. */
+/** Starts at a random master, which may be a deposed leader, then follows its redirect or picks another. */
 async function tryMasters(ask: (master: string) => Promise<Told>): Promise<Told> {
   let master = pick(random, plan.masters);
   for (let attempt = 1; ; attempt++) {
@@ -155,7 +155,7 @@ async function tryMasters(ask: (master: string) => Promise<Told>): Promise<Told>
   }
 }
 
-/** Takes no offers, and is kept when its stream ends. */
+/** Builds a SUBSCRIBE call for a framework that gets no offers and outlives its stream. */
 function subscription(id: string | undefined, name: string, value: string): object {
   const named = id === undefined ? {} : { id: { value: id } };
   const labels = [
@@ -178,7 +178,7 @@ function frameworksOf(body: unknown): readonly ListedFramework[] {
   return get_frameworks.frameworks ?? [];
 }
 
-/** Null before anybody has subscribed it. */
+/** Returns null before the register's first write. */
 function registerValue(framework: ListedFramework | undefined): string | null {
   return framework?.framework_info.labels?.labels?.find(({ key }) => key === "value")?.value ?? null;
 }

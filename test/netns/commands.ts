@@ -1,23 +1,26 @@
-// Other programs of this machine, run to their end.
+// Runs external programs to completion.
 import { execFile } from "node:child_process";
 
-/** Longest that one of them may take. Milliseconds. */
 const COMMAND_TIMEOUT_MS = 20_000;
 
-/** What it printed. @param input goes to its standard input. @throws Error with what it said on standard error */
+/**
+ * Returns the program's stdout.
+ * @param input written to its stdin
+ * @throws Error with its stderr
+ */
 export function run(program: string, words: readonly string[], input?: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(program, words, { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else reject(new Error(`${[program, ...words].join(" ")}: ${stderr.trim() || error.message}`));
     });
-    // A program that is not there takes no input; its error is told above.
+    // Writing to a missing program fails too. The callback above reports the error.
     child.stdin?.on("error", () => undefined);
     child.stdin?.end(input);
   });
 }
 
-/** Its error text, or null if all went well. */
+/** Returns the error message, or null on success. */
 export async function problemOf(
   program: string,
   words: readonly string[],

@@ -1,5 +1,4 @@
-// Disks of a lab's members that can be full, and such that can hang: a file system of a bounded size in memory, and an
-// ext4 in a file, which the kernel can freeze.
+// Disks for fault injection: a size-limited tmpfs that can be filled, and an ext4 image that can also be frozen.
 import { createWriteStream } from "node:fs";
 import { mkdir, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,13 +11,13 @@ const CHUNK_BYTES = 64 * 1024;
 export interface LabDisk {
   readonly kind: "memory" | "ext4";
   readonly path: string;
-  /** Leaves no byte free. */
+  /** Uses up all free space. */
   fill(): Promise<void>;
   makeRoom(): Promise<void>;
   unmount(): Promise<void>;
 }
 
-/** ext4 only: what is written waits until the thaw. */
+/** Writes to a frozen disk block until it is thawed. Requires ext4. */
 export interface FreezableDisk extends LabDisk {
   readonly kind: "ext4";
   freeze(): Promise<void>;
@@ -31,7 +30,7 @@ export async function memoryDisk(path: string, megabytes: number): Promise<LabDi
   return diskAt("memory", path);
 }
 
-/** The file with the disk lies beside the path. */
+/** The image file is created next to the mount point. */
 export async function ext4Disk(path: string, megabytes: number): Promise<FreezableDisk> {
   const image = `${path}.ext4`;
   await mkdir(path, { recursive: true });
@@ -71,7 +70,7 @@ function diskAt<Kind extends LabDisk["kind"]>(kind: Kind, path: string): LabDisk
   };
 }
 
-/** Somebody else may free a little meanwhile: it ends when there is nothing left. */
+/** Repeats until no space is left, because another process may free some in the meantime. */
 async function fill(path: string, filler: string): Promise<void> {
   do {
     try {

@@ -1,5 +1,4 @@
-// What goes wrong in a lab, one fault after the other. Each checks that the cluster goes on where it can, and that it is
-// whole afterwards.
+// The faults that a lab injects. Each checks that the cluster makes progress where it can and recovers afterward.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EXIT } from "../../src/host/exit-codes.ts";
@@ -12,49 +11,49 @@ import type { Permits } from "./permits.ts";
 
 export interface Fault {
   readonly name: string;
-  /** Which permit it needs besides the network. */
+  /** The capability that the fault needs in addition to network namespaces. */
   readonly needs?: "fullDisk" | "hangingDisk";
-  /** Takes so long that it is no part of the short form. */
+  /** Too slow for the short run. */
   readonly long?: true;
   run(lab: Lab): Promise<void>;
 }
 
-/** Answers that clients must get while the fault lasts. */
+/** The number of responses that clients must receive during a fault. */
 const ANSWERS = 20;
 const LOSS_PERCENT = 10;
-/** Times for which a state is kept that clients are to meet. Milliseconds. */
+/** How long a fault is held so that clients encounter it. */
 const LINGER_MS = 1_000;
 
 export const FAULTS: readonly Fault[] = [
   {
-    name: "the leader is cut off from the other masters, not from clients",
+    name: "the leader is partitioned from the other masters but not from clients",
     run: (lab) => partition(lab, (leader, others) => bothWays(leader, others)),
   },
   {
-    name: "what the leader sends to the other masters is lost",
+    name: "packets from the leader to the other masters are dropped",
     run: (lab) => partition(lab, (leader, others) => others.map((to) => ({ from: leader, to }))),
   },
   {
-    name: "what the other masters send to the leader is lost",
+    name: "packets from the other masters to the leader are dropped",
     run: (lab) => partition(lab, (leader, others) => others.map((from) => ({ from, to: leader }))),
   },
-  { name: "a tenth of all packets to masters is lost", run: lossEverywhere },
-  { name: "the leader and one follower lose each other, both reach the third", run: brokenTriangle },
-  { name: "no master reaches another", run: noMajority },
-  { name: "the cable of a follower is pulled", run: pulledCable },
-  { name: "the cable of the leader is pulled", run: pulledLeader },
-  { name: "the leader has no power for long, its agents find the next", long: true, run: lostLeader },
-  { name: "the cable of an agent is pulled", run: pulledAgent },
+  { name: "10% packet loss at all masters", run: lossEverywhere },
+  { name: "the leader and one follower are partitioned, and both reach the third master", run: brokenTriangle },
+  { name: "all masters are partitioned from each other", run: noMajority },
+  { name: "a follower's link goes down", run: pulledCable },
+  { name: "the leader's link goes down", run: pulledLeader },
+  { name: "the leader's link stays down until its agents find the new leader", long: true, run: lostLeader },
+  { name: "an agent's link goes down", run: pulledAgent },
   { name: "kill -9 of the leader", run: killLeader },
   { name: "kill -9 of all masters at once", run: killAll },
-  { name: "the leader is stopped and goes on later", run: pauseLeader },
-  { name: "the disk of a member is full", needs: "fullDisk", run: fullDisk },
-  { name: "the disk of the leader hangs", needs: "hangingDisk", run: hangingDisk },
+  { name: "the leader is paused and resumed", run: pauseLeader },
+  { name: "a master's disk is full", needs: "fullDisk", run: fullDisk },
+  { name: "the leader's disk hangs", needs: "hangingDisk", run: hangingDisk },
   { name: "kill -9 of an agent", run: killAgent },
-  { name: "leadership is handed over, there and back", run: handOver },
+  { name: "leadership is transferred and transferred back", run: handOver },
 ];
 
-/** Those that this machine permits. */
+/** Returns the faults that this machine supports. */
 export function possibleFaults(permits: Permits): readonly Fault[] {
   return FAULTS.filter(({ needs }) => needs === undefined || permits[needs] === null);
 }
@@ -91,7 +90,7 @@ async function brokenTriangle(lab: Lab): Promise<void> {
   await lab.allCaughtUp();
 }
 
-/** Once all of them know that they do not lead, nobody gets an answer. */
+/** Once no master considers itself leader, no request may succeed. */
 async function noMajority(lab: Lab): Promise<void> {
   await lab.network.impose({ cuts: MASTERS.flatMap((host) => bothWays(host, othersThan(host))) });
   await eventually(
@@ -99,11 +98,11 @@ async function noMajority(lab: Lab): Promise<void> {
     async () => (await Promise.all(MASTERS.map(lab.status))).every((each) => each !== null && !each.ready),
     PATIENCE_MS,
   );
-  // What was answered before is told by then.
+  // Lets the clients report earlier responses.
   await sleep(LINGER_MS);
   const before = lab.answered();
   await sleep(LINGER_MS);
-  assert.equal(lab.answered(), before, "answers without a majority");
+  assert.equal(lab.answered(), before, "clients received responses without a quorum");
   await lab.network.impose({});
   await lab.allCaughtUp();
   await lab.goesOn(ANSWERS);
@@ -127,7 +126,7 @@ async function pulledLeader(lab: Lab): Promise<void> {
   await lab.allCaughtUp();
 }
 
-/** Nothing ends the agents' connections to it: they have to notice its silence. */
+/** The agents' connections are never closed, so the agents must time out. */
 async function lostLeader(lab: Lab): Promise<void> {
   await lab.agentsRegistered();
   const { host } = await lab.leaderOtherThan([]);
@@ -181,18 +180,18 @@ async function handOver(lab: Lab): Promise<void> {
   await lab.allCaughtUp();
 }
 
-/** It must end by itself and say why; with room it comes back. */
+/** The master must exit with an explanation, and recover once space is freed. */
 async function fullDisk(lab: Lab): Promise<void> {
   const member = memberOf(lab, MEMBER_WITH_SMALL_DISK);
   const disk = lab.disk(member.host);
   await disk?.fill();
   const exit = await member.untilEnd(PATIENCE_MS);
   assert.deepEqual(exit, { code: EXIT.diskFailed, signal: null });
-  await eventually("its last words", async () =>
+  await eventually("the fatal error in its log", async () =>
     /this master must stop: .*ENOSPC/.test(await member.output()),
   );
   await lab.goesOn(ANSWERS);
-  // Nothing is better: what it does then must not make it worse.
+  // A restart on the still-full disk must fail the same way and corrupt nothing.
   member.start();
   assert.deepEqual(await member.untilEnd(PATIENCE_MS), { code: EXIT.diskFailed, signal: null });
   await disk?.makeRoom();
@@ -200,7 +199,7 @@ async function fullDisk(lab: Lab): Promise<void> {
   await lab.allCaughtUp();
 }
 
-/** Until it is thawed the leader's process waits in the kernel; another takes over. */
+/** The leader blocks in the kernel until the disk is thawed, so another master takes over. */
 async function hangingDisk(lab: Lab): Promise<void> {
   const small = memberOf(lab, MEMBER_WITH_SMALL_DISK);
   if ((await lab.leaderOtherThan([])) === small) {

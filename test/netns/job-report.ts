@@ -1,10 +1,10 @@
-// What the lab's job is told, and what it tells at its end.
+// The input and the final report of the lab's job.
 import type { TaskStatus } from "../../src/frameworks/sdk/index.ts";
 
 export interface JobPlan {
   /** `host:port` of every master's API. */
   readonly masters: readonly string[];
-  /** Folder in which each task leaves a line. */
+  /** The directory in which each task records its run. */
   readonly ledger: string;
 }
 
@@ -12,7 +12,7 @@ export interface JobReport {
   readonly launched: readonly string[];
   /** By task, in the order of arrival. */
   readonly statuses: readonly (readonly [string, readonly TaskStatus[]])[];
-  /** Of every task of the batches, in its last attempt. */
+  /** The state of each task's last attempt. */
   readonly outcomes: readonly { readonly id: string; readonly state: string }[];
   readonly errors: readonly string[];
 }

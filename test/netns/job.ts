@@ -1,5 +1,5 @@
-// A framework that runs short tasks one batch after the other until it is told to stop, as a process of its own; tells
-// what it launched and every status that it got.
+// A framework process that runs batches of short tasks until it is stopped, then reports its launches and all status
+// updates.
 import { Framework, runTasks } from "../../src/frameworks/sdk/index.ts";
 import { collectStatuses, recordRun } from "../support/task-ledger.ts";
 import type { JobPlan, JobReport } from "./job-report.ts";

@@ -1,5 +1,5 @@
-// A cluster of real processes on a network of its own: three masters, two agents, clients and a job, each host in its
-// own namespace. It starts, watches and stops them; what goes wrong is in faults.ts, what must hold in checks.ts.
+// A lab is a cluster of real processes, each in its own network namespace: three masters, two agents, clients and a
+// job. This file starts, observes and stops them. See faults.ts for the faults and checks.ts for the invariants.
 import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,16 +19,16 @@ export const MASTERS = ["m1", "m2", "m3"];
 const AGENTS = ["a1", "a2"];
 const CLIENTS = ["c1", "c2", "c3"];
 const REGISTERS = ["register-1", "register-2", "register-3"];
-/** Its disk is in memory and can be filled; those of the others can be frozen. */
+/** This master's disk is a tmpfs that can be filled. The other masters' disks can be frozen. */
 export const MEMBER_WITH_SMALL_DISK = "m1";
 const SMALL_DISK_MEGABYTES = 48;
 const DISK_MEGABYTES = 512;
-/** Often, so that members that were away are sent snapshots too. */
+/** Small, so that lagging members receive snapshots too. */
 const SNAPSHOT_INTERVAL_ENTRIES = 400;
 const API_PORT = 5050;
 const AGENT_PORT = 5051;
 const RAFT_PORT = 5052;
-/** For whatever has to happen in the end; generous, because the machine may be busy. Milliseconds. */
+/** The timeout for every wait. Generous, because the machine may be busy. */
 export const PATIENCE_MS = 60_000;
 
 export interface MasterStatus {
@@ -44,29 +44,32 @@ export interface Lab {
   readonly masters: readonly Member[];
   readonly agents: readonly Member[];
   disk(host: string): LabDisk | FreezableDisk | null;
-  /** Null if it does not answer. */
+  /** Returns null if the master does not respond. */
   status(host: string): Promise<MasterStatus | null>;
-  /** What a `tepui` command prints that is run inside the network, with the masters' addresses. @throws Error if it fails */
+  /**
+   * Runs a `tepui` command against the masters from inside the network and returns its output.
+   * @throws Error if it fails
+   */
   tepui(words: readonly string[]): Promise<string>;
   /** Waits until all agents are registered with the leader. */
   agentsRegistered(): Promise<void>;
-  /** Waits until a master leads that is none of these. */
+  /** Waits for a leader that is not on one of these hosts. */
   leaderOtherThan(hosts: readonly string[]): Promise<Member>;
-  /** Waits until a master leads and all have what it had then. */
+  /** Waits until there is a leader and all masters have reached its applied index. */
   allCaughtUp(): Promise<void>;
-  /** Operations that clients have had answers to. */
+  /** Returns the number of client operations that have succeeded. */
   answered(): number;
-  /** Waits until clients have had so many more. */
+  /** Waits until this many more client operations have succeeded. */
   goesOn(answers: number): Promise<void>;
-  /** Stops clients and job; gives what they tell. */
+  /** Stops the clients and the job and returns their reports. */
   finish(): Promise<{ readonly clients: readonly EndOfClient[]; readonly job: JobReport }>;
-  /** Members end in order; logs stay. */
+  /** Shuts down the agents and masters gracefully and keeps their logs. */
   stop(): Promise<void>;
 }
 
 type EndOfClient = Extract<ClientReport, { readonly kind: "end" }>;
 
-/** Resolves when the cluster is up and clients and job are at work. What it leaves is removed by leftovers.ts. */
+/** Resolves when the cluster, the clients and the job are running. leftovers.ts cleans up. */
 export async function startLab(seed: number, permits: Permits): Promise<Lab> {
   const folder = await mkdtemp(join(tmpdir(), `${labName()}-`));
   const hosts = [...MASTERS, ...AGENTS, ...CLIENTS, "job", "eye"];
@@ -128,7 +131,7 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
     },
     leaderOtherThan: (others) =>
       eventually(
-        `a leader that is none of [${others.join(", ")}]`,
+        `a leader other than [${others.join(", ")}]`,
         async () => {
           const leader = (await leaders(status)).find(({ self }) => !others.includes(self));
           return masters.find(({ host }) => host === leader?.self);
@@ -140,7 +143,7 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
     async goesOn(answers) {
       const wanted = answered() + answers;
       await eventually(
-        `${answers} more answers`,
+        `${answers} more responses`,
         () => answered() >= wanted,
         PATIENCE_MS,
         () => `: ${answered()}`,
@@ -178,7 +181,7 @@ async function createDisks(folder: string, permits: Permits): Promise<Map<string
   return disks;
 }
 
-/** Without TLS a master listens beyond this machine only when it is told to. */
+/** Without TLS, a master needs --insecure-raft to listen on a non-loopback address. */
 async function masterFlags(): Promise<readonly string[]> {
   const help = await tepui(["master", "--help"]);
   const insecure = help.stdout.includes("--insecure-raft") ? ["--insecure-raft"] : [];
@@ -201,7 +204,7 @@ function masterWords(
   ];
 }
 
-/** Where a master keeps its log. */
+/** Returns a master's data directory. */
 export function dataFolder(folder: string, host: string): string {
   return join(folder, host, "data");
 }
@@ -229,7 +232,7 @@ function script(name: string, plan: object | null): readonly string[] {
   ];
 }
 
-/** Asks over HTTP from inside the network. Null when there was no answer. */
+/** Returns a function that sends a GET request from inside the network. It resolves to null if the request fails. */
 function observing(eye: Member): (url: string) => Promise<unknown> {
   const waiting = new Map<number, (body: unknown) => void>();
   let asked = 0;
@@ -247,7 +250,7 @@ function observing(eye: Member): (url: string) => Promise<unknown> {
     });
 }
 
-/** Those that say they lead, the newest first: one that is cut off may still believe it. */
+/** Returns the masters that claim to be leader, highest term first. A partitioned one may be stale. */
 async function leaders(
   status: (host: string) => Promise<MasterStatus | null>,
 ): Promise<readonly MasterStatus[]> {
@@ -276,7 +279,7 @@ async function allCaughtUp(status: (host: string) => Promise<MasterStatus | null
   );
 }
 
-/** Tells a program to end and waits for what it tells then. */
+/** Stops a process and waits for its final report. */
 async function endOf<Report>(member: Member, isReport: (message: unknown) => boolean): Promise<Report> {
   let report: unknown;
   member.onMessage((message) => {
@@ -284,6 +287,6 @@ async function endOf<Report>(member: Member, isReport: (message: unknown) => boo
   });
   member.send({ kind: "stop" });
   await member.untilEnd(2 * PATIENCE_MS);
-  if (report === undefined) throw new Error(`${member.host} told nothing:\n${await member.output()}`);
+  if (report === undefined) throw new Error(`${member.host} sent no report:\n${await member.output()}`);
   return report as Report;
 }

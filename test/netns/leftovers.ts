@@ -1,26 +1,26 @@
-// What labs leave on the machine when they are killed: processes in their namespaces, mounts, namespaces, folders. All of
-// it carries the process id of the one that made it.
+// Cleans up the processes, mounts, namespaces and directories of labs. Their names contain the pid of the process that
+// created them.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { problemOf, run } from "./commands.ts";
 
 const NAME = /^tepui-(?:lab|try)-(\d+)/;
-/** Processes end a moment after they are killed. Milliseconds. */
+/** The polling interval while killed processes exit. */
 const END_PAUSE_MS = 100;
 const ENDS_AWAITED_MAX = 50;
 
-/** Names of labs begin like this. */
+/** Returns the name prefix for this process's lab. */
 export function labName(): string {
   return `tepui-lab-${process.pid}`;
 }
 
-/** Removes what labs of processes have left that are no more. Gives the names of what was removed. */
+/** Removes the labs of dead processes and returns the removed names. */
 export async function removeLeftovers(): Promise<readonly string[]> {
   return removeThose((pid) => !isAlive(pid));
 }
 
-/** Removes everything of this process' lab, whatever state it is in. */
+/** Removes this process's lab, in any state. */
 export async function removeOwn(): Promise<readonly string[]> {
   return removeThose((pid) => pid === process.pid);
 }
@@ -54,11 +54,11 @@ function kill(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }
 
-/** Mount points, of which one part of the path is a lab's name; the innermost first. */
+/** Returns the mount points that have a matching path component, innermost first. */
 async function mountsWhere(isChosen: (name: string) => boolean): Promise<readonly string[]> {
   const lines = (await readFile("/proc/self/mounts", "utf8")).split("\n");
   const paths = lines.map((line) => line.split(" ")[1] ?? "");

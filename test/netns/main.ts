@@ -1,5 +1,5 @@
-// `npm run chaos -- --minutes N [--seed S] [--fault TEXT]`: faults on real processes, drawn at random, for so long; the
-// long form of test/system/replication/network-faults.test.ts. Ctrl-C ends it and cleans up.
+// `npm run chaos -- --minutes N [--seed S] [--fault TEXT]` injects random faults into real processes. It is the long
+// form of test/system/replication/network-faults.test.ts. Ctrl-C stops it and cleans up.
 
 import { pick, seededRandom } from "../../src/kernel/random.ts";
 import { ensurePrograms } from "../support/programs.ts";
@@ -8,14 +8,14 @@ import { removeOwn } from "./leftovers.ts";
 import { detectPermits, LAB_PROGRAMS } from "./permits.ts";
 import { runChaos } from "./run.ts";
 
-/** A lab is taken down and its histories are checked after so many faults: searches grow with histories. */
+/** A lab is stopped and checked after this many faults, because long histories are slow to check. */
 const FAULTS_PER_LAB = 15;
 const MINUTES_DEFAULT = 5;
 
 interface Wanted {
   readonly minutes: number;
   readonly seed: number;
-  /** Part of the names of the faults that are wanted. */
+  /** Selects the faults whose name contains this text. */
   readonly fault: string;
 }
 
@@ -25,10 +25,10 @@ await main(wanted(process.argv.slice(2)));
 async function main({ minutes, seed, fault }: Wanted): Promise<void> {
   await ensurePrograms(LAB_PROGRAMS);
   const permits = await detectPermits();
-  say(`This machine refuses: ${JSON.stringify(permits, null, 2)}`);
-  if (permits.network !== null) throw new Error(`no lab on this machine: ${permits.network}`);
+  say(`Unsupported on this machine: ${JSON.stringify(permits, null, 2)}`);
+  if (permits.network !== null) throw new Error(`cannot run a lab on this machine: ${permits.network}`);
   const faults = possibleFaults(permits).filter(({ name }) => name.includes(fault));
-  if (faults.length === 0) throw new Error(`no possible fault is called "${fault}"`);
+  if (faults.length === 0) throw new Error(`no supported fault matches "${fault}"`);
   const end = performance.now() + minutes * 60_000;
   for (let lab = 0; performance.now() < end; lab++) {
     say(`Lab with seed ${seed + lab}`);
@@ -38,7 +38,7 @@ async function main({ minutes, seed, fault }: Wanted): Promise<void> {
   }
 }
 
-/** Every fault once before any comes again. */
+/** Draws every fault once before repeating any. */
 function* drawFaults(seed: number, faults: readonly Fault[], end: number): Generator<Fault> {
   const random = seededRandom(seed);
   let left: Fault[] = [];

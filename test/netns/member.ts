@@ -1,15 +1,15 @@
-// One program of the lab in the namespace of its host: started, signalled, awaited; its output in a file.
+// A lab process in its host's namespace, with its output in a log file.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { eventually } from "../support/cluster.ts";
 
-/** What is asked to end and does not is killed. Milliseconds. */
+/** The grace period before SIGKILL. */
 const END_PATIENCE_MS = 15_000;
 
 export interface MemberPlan {
   readonly host: string;
-  /** Program and arguments, with those that lead into the namespace. */
+  /** The command line, including the prefix that enters the namespace. */
   readonly words: readonly string[];
   /** File that its output is appended to. */
   readonly log: string;
@@ -36,7 +36,7 @@ export class Member {
     return this.#child !== undefined;
   }
 
-  /** With a channel, which tells it if we die. */
+  /** The IPC channel lets the child detect the parent's exit. */
   start(): void {
     const [program = "", ...words] = this.#plan.words;
     const environment = Object.entries(process.env).filter(([name]) => !name.startsWith("TEPUI_"));
@@ -69,17 +69,17 @@ export class Member {
     this.#child?.kill(signal);
   }
 
-  /** How it ended each time, oldest first. */
+  /** Returns all exits so far, oldest first. */
   exits(): readonly Exit[] {
     return this.#exits;
   }
 
-  /** Resolves with the way in which it ends. */
+  /** Waits for the process to exit. */
   async untilEnd(patienceMs: number = END_PATIENCE_MS): Promise<Exit> {
     const child = this.#child;
     if (child !== undefined) {
       await eventually(
-        `the end of ${this.host}`,
+        `${this.host} to exit`,
         () => this.#child !== child,
         patienceMs,
         () => "",
@@ -88,7 +88,7 @@ export class Member {
     return this.#exits.at(-1) ?? { code: null, signal: null };
   }
 
-  /** Sends a signal, and SIGKILL if that does not help. */
+  /** Sends a signal, then SIGKILL after the grace period. */
   async end(signal: NodeJS.Signals): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;

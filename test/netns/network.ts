@@ -1,18 +1,18 @@
-// A network of this machine's own for one lab: a namespace for each host, joined by a bridge that has a namespace of its
-// own, so that nothing outside sees it. Packets are lost where they arrive, by nftables; cables are pulled at the bridge.
+// A lab's private network: one namespace per host, joined by a bridge in its own namespace so that it is invisible
+// outside. nftables drops packets at the receiver, and links are taken down at the bridge.
 import { run } from "./commands.ts";
 
 const PREFIX = "10.99.0";
 const DEVICE = "eth0";
 const TABLE = "lab";
 
-/** Packets from one host to another, in this direction only. */
+/** Drops packets from one host to another, in that direction only. */
 export interface Cut {
   readonly from: string;
   readonly to: string;
 }
 
-/** Packets that arrive at a host and are dropped at random. */
+/** Drops a random share of a host's incoming packets. */
 export interface Loss {
   readonly at: string;
   readonly percent: number;
@@ -21,18 +21,21 @@ export interface Loss {
 export interface LabNetwork {
   /** IPv4 address of a host. */
   address(host: string): string;
-  /** The words that run a program in a host's namespace, without a process between. */
+  /** Returns the command prefix that runs a program in a host's namespace without an intermediate process. */
   inside(host: string): readonly string[];
-  /** Replaces all faults. Returns when they are in force. */
+  /** Replaces all faults. Resolves when they are in effect. */
   impose(faults: { readonly cuts?: readonly Cut[]; readonly losses?: readonly Loss[] }): Promise<void>;
-  /** Pulls a host's cable at the bridge, or plugs it in again. */
+  /** Sets a host's link up or down at the bridge. */
   setCable(host: string, plugged: boolean): Promise<void>;
   /** Packets that the faults have dropped so far. */
   dropped(): Promise<number>;
   destroy(): Promise<void>;
 }
 
-/** @param lab prefix of the namespaces' names @param prefix the first three bytes of the hosts' addresses */
+/**
+ * @param lab the prefix of the namespace names
+ * @param prefix the first three octets of the hosts' addresses
+ */
 export async function createNetwork(
   lab: string,
   hosts: readonly string[],
@@ -103,7 +106,7 @@ function rulesByHost(
   return rules;
 }
 
-/** In one transaction: adding the table first lets it be deleted whether it was there or not. */
+/** Replaces the table in one transaction. Adding it first lets the delete succeed even if it did not exist. */
 export function rulesText(rules: string): string {
   const chain = `chain arriving {\ntype filter hook input priority 0\n${rules}\n}`;
   return `add table ip ${TABLE}\ndelete table ip ${TABLE}\ntable ip ${TABLE} {\n${chain}\n}\n`;

@@ -1,4 +1,4 @@
-// Asks a master's HTTP API on behalf of the process that started it, from inside the lab's network.
+// Sends HTTP requests from inside the lab's network on behalf of the parent process.
 export interface Question {
   readonly number: number;
   readonly url: string;
@@ -6,11 +6,10 @@ export interface Question {
 
 export interface AnswerToQuestion {
   readonly number: number;
-  /** Null if there was none. */
+  /** Null if the request failed. */
   readonly body: unknown;
 }
 
-/** Milliseconds. */
 const PATIENCE_MS = 1_000;
 
 process.on("message", (question: Question) => void answer(question));

@@ -1,21 +1,23 @@
-// Single operations of a client over HTTP, each on a connection of its own, and what is known afterwards: it was
-// answered, it has certainly not happened, or nobody can say.
+// Client operations over HTTP, each on its own connection. An operation succeeds, definitely fails, or has an unknown
+// outcome.
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 
-/** A call that is not answered by then is given up. Milliseconds. */
 const CALL_TIMEOUT_MS = 1_000;
-/** How a master says that it cannot tell what became of a call. */
+/** Matches the master's message for an indeterminate outcome. */
 const MAYBE = /may or may not take effect/;
 
 export type Told =
   | { readonly kind: "answered"; readonly body: unknown }
-  /** 400: the leader says that it cannot be. */
+  /** The leader rejected the call with 400. */
   | { readonly kind: "wrong"; readonly text: string }
-  /** It has not happened and never will; perhaps another master can do it. */
+  /** The call had no effect and never will. Another master may accept it. */
   | { readonly kind: "refused"; readonly redirect: string | null }
   | { readonly kind: "unknown" };
 
-/** Sends a call and reads the whole answer. @param master `host:port` */
+/**
+ * Sends a call and reads the whole response.
+ * @param master `host:port`
+ */
 export function callOnce(master: string, path: string, call: object): Promise<Told> {
   return exchange(master, path, call, (response, settle) => {
     void bodyOf(response).then(
@@ -25,7 +27,7 @@ export function callOnce(master: string, path: string, call: object): Promise<To
   });
 }
 
-/** Subscribes, waits for SUBSCRIBED, and hangs up. */
+/** Subscribes, waits for SUBSCRIBED and disconnects. */
 export function subscribeOnce(master: string, call: object): Promise<Told> {
   return exchange(master, "/api/v1/scheduler", call, (response, settle, asked) => {
     if (response.statusCode !== 200) {
@@ -51,14 +53,14 @@ export function subscribeOnce(master: string, call: object): Promise<Told> {
 
 type OnResponse = (response: IncomingMessage, settle: (told: Told) => void, asked: ClientRequest) => void;
 
-/** Until it is connected nothing has been sent, so an error says that nothing has happened. */
+/** An error before the connection is established means that the call had no effect. */
 function exchange(master: string, path: string, call: object, onResponse: OnResponse): Promise<Told> {
   return new Promise((resolve) => {
     const [host, port] = master.split(":");
     const headers = { "Content-Type": "application/json", Accept: "application/json", Connection: "close" };
     const asked = request({ host, port, path, method: "POST", headers, agent: false });
     let connected = false;
-    const timer = setTimeout(() => asked.destroy(new Error("no answer in time")), CALL_TIMEOUT_MS);
+    const timer = setTimeout(() => asked.destroy(new Error("request timed out")), CALL_TIMEOUT_MS);
     const settle = (told: Told) => {
       clearTimeout(timer);
       resolve(told);
@@ -89,7 +91,7 @@ function toldByEvent(event: {
   return { kind: "wrong", text: event.error?.message ?? String(event.type) };
 }
 
-/** Of a stream in RecordIO: the length in decimal digits, a line feed, the record. */
+/** Parses the first RecordIO record: a decimal length, a line feed and the data. */
 function firstRecord(text: string): object | undefined {
   const end = text.indexOf("\n");
   const length = Number(text.slice(0, end));

@@ -1,4 +1,4 @@
-// What this machine lets a lab do, found by trying; each refusal with its reason.
+// Probes which kinds of fault this machine supports, and why the others are unavailable.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,22 +6,21 @@ import { problemOf } from "./commands.ts";
 import { ext4Disk, memoryDisk } from "./disks.ts";
 import { createNetwork, rulesText } from "./network.ts";
 
-/** Of Debian. */
 export const LAB_PROGRAMS = ["ip", "nft", "fsfreeze", "mkfs.ext4", "mount"] as const;
 
 export interface Permits {
-  /** Why there can be no lab at all; null if there can. */
+  /** Why network namespaces are unavailable, or null if they work. */
   readonly network: string | null;
-  /** Why no disk can be made full. */
+  /** Why a disk cannot be filled. */
   readonly fullDisk: string | null;
-  /** Why no disk can be made to hang. */
+  /** Why a disk cannot be frozen. */
   readonly hangingDisk: string | null;
-  /** Why packets cannot be delayed by the kernel. No fault needs it so far. */
+  /** Why the kernel cannot delay packets. No fault needs this yet. */
   readonly delay: string | null;
 }
 
 export async function detectPermits(): Promise<Permits> {
-  if (process.platform !== "linux") return none(`this is ${process.platform}; network namespaces are Linux'`);
+  if (process.platform !== "linux") return none(`network namespaces need Linux, but this is ${process.platform}`);
   if (process.getuid?.() !== 0) return none("network namespaces and mounts need root");
   const lab = `tepui-try-${process.pid}`;
   const folder = await mkdtemp(join(tmpdir(), "tepui-try-"));

@@ -1,4 +1,4 @@
-// One run of a lab: start, faults one after the other, stop, checks; and nothing left behind, however it ends.
+// Runs one lab: starts it, injects the faults, stops it, runs the checks, and always cleans up.
 
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,13 +12,16 @@ import type { Permits } from "./permits.ts";
 export interface ChaosOptions {
   readonly seed: number;
   readonly permits: Permits;
-  /** In this order; each is over before the next begins. */
+  /** Injected one at a time, in order. */
   readonly faults: Iterable<Fault>;
-  /** What was done and how long it took. */
+  /** Called with the name and duration of each step. */
   readonly onStep: (line: string) => void;
 }
 
-/** @throws Error that says which fault or check failed; with TEPUI_TEST_KEEP=1 a copy of the lab's folder stays */
+/**
+ * With TEPUI_TEST_KEEP=1, a failed run keeps a copy of the lab's directory.
+ * @throws Error if a fault or check fails
+ */
 export async function runChaos({ seed, permits, faults, onStep }: ChaosOptions): Promise<Findings> {
   const step = async <Value>(name: string, action: () => Promise<Value>): Promise<Value> => {
     const started = performance.now();
@@ -46,11 +49,11 @@ export async function runChaos({ seed, permits, faults, onStep }: ChaosOptions):
   }
 }
 
-/** Logs of members and what masters have on their disks, which are gone with the lab. What vanishes meanwhile is left out. */
+/** Copies the logs and data directories before the lab is removed. Skips files that disappear during the copy. */
 async function keep(folder: string): Promise<void> {
   const kept = folder.replace("tepui-lab-", "tepui-kept-");
   await mkdir(kept);
   for (const name of (await readdir(folder)).filter((each) => !each.endsWith(".ext4")))
     await problemOf("cp", ["--archive", join(folder, name), kept]);
-  process.stderr.write(`The lab's folder is kept in ${kept}\n`);
+  process.stderr.write(`A copy of the lab's directory is in ${kept}\n`);
 }

@@ -1,5 +1,5 @@
-// `npm run test:spark`: what docs/guides/spark.md tells its readers to type, typed into one shell beside a real cluster, with the leader
-// killed while the first program runs. Not among the other tests, for pip fetches and builds over 300 MB.
+// `npm run test:spark` runs the commands of docs/guides/spark.md in one shell against a real cluster, and kills the leader
+// during the first program. It is separate from the other tests because pip downloads and builds over 300 MB.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -10,18 +10,21 @@ import { chooseRuntime } from "../../src/host/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../support/cluster.ts";
 
 const root = join(import.meta.dirname, "..", "..");
-/** Kept for the next time. */
+/** The virtual environment, cached between runs. */
 const PYTHON = join(root, "node_modules", ".cache", "tepui-spark");
-/** For a program in cluster mode its driver and its executor start one after the other. Seconds. */
+/** In seconds. Long, because in cluster mode the driver and the executor start sequentially. */
 const PATIENCE_S = 900;
-/** Of the ports that belong to a test's cluster, one that it does not take. */
+/** An unused port in the test cluster's range. */
 const DISPATCHER_PORT_OFFSET = 90;
-/** These programs are over before a JVM has gained anything by compiling much. */
+/** The programs are too short-lived to benefit from full JIT compilation. */
 const SHORT_LIVED = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 const PI = /Pi is roughly 3\.1/;
 const DONE = "== done\n";
 
-/** The commands of the page in their order, as they are for this cluster. @param image the path of an archive */
+/**
+ * Returns the document's shell blocks, adapted to this cluster.
+ * @param image the path of an image archive
+ */
 async function commandsFor(cluster: TestCluster, image: string): Promise<readonly string[]> {
   const [first = "", second = ""] = cluster.apis;
   const dispatcher = cluster.port + DISPATCHER_PORT_OFFSET;
@@ -37,7 +40,7 @@ async function commandsFor(cluster: TestCluster, image: string): Promise<readonl
   );
 }
 
-/** Types one block after the other. @returns what each has shown, which is shown here too */
+/** Runs the blocks in order, echoes their output, and returns the output of each. */
 async function type(
   blocks: readonly string[],
   cwd: string,
@@ -61,7 +64,7 @@ async function type(
   return all.split(DONE);
 }
 
-/** Beside what the page has: the command itself, what ends with the shell, and a wait. */
+/** Setup that the document does not have: the `tepui` command, cleanup of background jobs and a retry helper. */
 const preparation = `
 tepui() { '${join(root, "bin/tepui.mjs")}' "$@"; }
 trap 'kill $(jobs -p)' EXIT
@@ -95,7 +98,7 @@ eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/wh
       dynamic,
       archive,
       `bash ${join(import.meta.dirname, "image.sh")} ${image} $SPARK_HOME\n${container}`,
-      // On a busy machine the answer may come too late for spark-submit, which waits for 10 seconds: the program runs all the same.
+      // On a busy machine spark-submit may hit its 10-second timeout, but the program still runs.
       `${dispatcher}\n${listens}\n${submission.trimEnd()} || true\n${output}`,
       nowhere,
     ],
@@ -104,10 +107,10 @@ eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/wh
       if (all.includes("Finished task 1.0")) killing ??= leader.end("SIGKILL").then(() => leader.start());
     },
   );
-  assert.ok(killing, "the leader was to be killed while the first program ran");
+  assert.ok(killing, "the leader was not killed during the first program");
   await killing;
   assert.match(shown[1] ?? "", PI);
-  assert.match(shown[2] ?? "", /^import: \d+$/m, "the words are counted");
+  assert.match(shown[2] ?? "", /^import: \d+$/m, "the word count is missing");
   assert.match(shown[3] ?? "", PI);
   assert.match(shown[4] ?? "", PI);
 }
@@ -123,7 +126,7 @@ const cluster = await startTestCluster({
 });
 try {
   await followPage(cluster, directory);
-  process.stdout.write("All commands of docs/guides/spark.md did what they should.\n");
+  process.stdout.write("All commands in docs/guides/spark.md passed.\n");
 } finally {
   await cluster.destroy();
   await runtime.close();

@@ -8,8 +8,9 @@ export const CHECKOUT = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
 /**
- * Unpacks the sources of a commit into a new directory, with today's node_modules.
- * @returns the directory @throws Error if the clone lacks the commit
+ * Unpacks the sources of a commit into a new directory and links the current node_modules.
+ * @returns the directory
+ * @throws Error if the clone lacks the commit
  */
 export async function unpackVersion(revision: string, directory: string): Promise<string> {
   await mkdir(directory, { recursive: true });

@@ -1,11 +1,11 @@
-// How an answer of ours differs from the recorded one. Ids, times, hosts and ports that were given out differ every time; an id
-// of the recording that a later request uses stands for the one seen in its place.
+// Compares a response with the recorded one. Generated ids, timestamps, hosts and ports differ in every run, so
+// recorded ids are mapped to the observed ones for use in later requests.
 import { type Answered, type Exchange, headerOf } from "./recordings.ts";
 
 const VOLATILE =
   /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?|[0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12}(?:-S?\d+)?/g;
 const ADDRESS = /\b[\w.-]+:\d{4,5}\b/g;
-/** Only their type counts, wherever they stand. */
+/** Fields that are compared by type only, at any depth. */
 const LOOSE: ReadonlySet<string> = new Set([
   ...["host", "hostname", "slaveId", "agentId", "agentHostname", "frameworkId", "leader", "addr", "uri"],
   ...["ipAddress", "ipAddresses", "hostPorts", "allocatedHostPort", "remoteAddress", "timeLeftSeconds"],
@@ -13,17 +13,17 @@ const LOOSE: ReadonlySet<string> = new Set([
   ...["averageSeconds", "medianSeconds", "totalSummary"],
 ]);
 const PORTS: ReadonlySet<string> = new Set(["port", "ports", "servicePort"]);
-/** From here on the server chooses ports. */
+/** Ports from this number up are assigned by the server. */
 const CHOSEN_PORT_MIN = 10_000;
 const HEADERS = ["content-type", "location", "marathon-deployment-id", "allow"];
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export class Comparison {
-  /** What the recording calls it, and what it is called now. */
+  /** Maps each recorded id to the id in this run. */
   readonly #known: Map<string, string> = new Map();
 
-  /** The recorded request with the ids of today. */
+  /** Replaces the recorded ids with those of this run. */
   today(text: string): string {
     return text.replaceAll(VOLATILE, (id) => this.#known.get(id) ?? id);
   }
@@ -34,14 +34,14 @@ export class Comparison {
     const headers = HEADERS.filter((name) => (headerOf(then, name) === "") !== (headerOf(now, name) === ""));
     const [type, seen] = [then, now].map((answer) => headerOf(answer, "content-type").split(";")[0]);
     return [
-      ...headers.map((name) => `header ${name} is there in one only`),
+      ...headers.map((name) => `header ${name} is present in only one response`),
       ...(type === seen ? [] : [`${type} expected, ${seen} seen`]),
       ...this.#inBody(request.path.split("?")[0] ?? "", then.body, now.body),
     ];
   }
 
   #inBody(path: string, then: unknown, now: unknown): readonly string[] {
-    // The loggers that there are, and as many versions as there were changes before.
+    // The set of loggers differs, and the number of versions depends on earlier deployments.
     if (path === "/logging" || path === "/v2/groups/versions") return [];
     if (path === "/metrics" || path === "/v2/info") {
       const missing = Object.keys(then as Fields).filter((name) => !Object.hasOwn(now as Fields, name));
@@ -73,7 +73,7 @@ export class Comparison {
     ];
   }
 
-  /** Those of objects and versions may come in any order. */
+  /** Lists of objects and of versions are compared in any order. */
   #betweenLists(
     then: readonly unknown[],
     now: readonly unknown[],
@@ -112,7 +112,7 @@ function sorted(list: readonly unknown[], key: string): readonly unknown[] {
   return keyed.sort((a, b) => (a.order < b.order ? -1 : a.order > b.order ? 1 : 0)).map(({ each }) => each);
 }
 
-/** What does not differ from run to run, with its fields in order. */
+/** Masks the values that differ between runs and sorts the fields. */
 function masked(value: unknown, key: string): unknown {
   if (Array.isArray(value)) return value.map((each) => masked(each, key));
   if (typeof value === "object" && value !== null) {
@@ -131,7 +131,7 @@ function short(value: unknown): string {
   return (JSON.stringify(value) ?? "nothing").slice(0, 200);
 }
 
-/** By type of event: its fields and their kinds. */
+/** Returns the field names and types of each event type. */
 export function eventShapes(stream: string): ReadonlyMap<string, readonly string[]> {
   const shapes = new Map<string, Set<string>>();
   for (const block of stream.split(/\r?\n\r?\n/)) {

@@ -1,4 +1,4 @@
-// 479 exchanges recorded from a real Marathon, made again with a real cluster that runs their tasks.
+// Replays 479 exchanges recorded from Marathon against a real cluster that runs their tasks.
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ask } from "../../unit/api/support/client.ts";
@@ -31,7 +31,7 @@ it.each(AREAS)("%s", async (area) => {
   expect(found).toEqual([]);
 });
 
-it("leaves no row of the table of differences unused", () => {
+it("uses every entry in the table of expected differences", () => {
   const unused = EXPECTED.filter((row) => row.isChance !== true && !used.has(row));
   expect(unused.map(({ what }) => String(what))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// Exchanges recorded from a real Marathon, by area, in the order in which they were made.
+// Loads the exchanges recorded from Marathon, by area, in recording order.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

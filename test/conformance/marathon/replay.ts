@@ -1,10 +1,13 @@
-// Makes the recorded requests of an area again, in their order, and says what is otherwise.
+// Replays the recorded requests of an area in order and reports the differences.
 import { request } from "node:http";
 import { ask } from "../../unit/api/support/client.ts";
 import { Comparison, eventShapes } from "./compare.ts";
 import { type Answered, type Exchange, exchangesOf, isEventStream } from "./recordings.ts";
 
-/** A read is made again until it agrees, or stays as it is for so long; one that waits for a deployment may take all its time. */
+/**
+ * A read is retried until it matches or has not changed for this long. A read that waits for a deployment gets the full
+ * timeout.
+ */
 const STILL_MS = 8_000;
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 100;
@@ -14,7 +17,7 @@ export interface Difference {
   readonly what: string;
 }
 
-/** @param isExpected whether a difference is to be: it is neither told nor waited for */
+/** @param isExpected expected differences are not reported and cause no retry */
 export async function replayed(
   port: number,
   area: string,
@@ -88,14 +91,16 @@ async function answerTo(
   };
 }
 
-/** The recorded agent began with health checks at once; the 15 seconds that ours waits by default would be most of the test. */
+/**
+ * The recorded agent started health checks immediately. Tepui's default delay of 15 seconds would dominate the test.
+ */
 function withoutDelays(body: unknown): unknown {
   const { healthChecks } = Object(body) as { readonly healthChecks?: unknown };
   if (!Array.isArray(healthChecks)) return body;
   return { ...Object(body), healthChecks: healthChecks.map((check) => ({ delaySeconds: 0, ...check })) };
 }
 
-/** Stays open while the area's other requests are made. */
+/** Reads the event stream while the area's other requests are sent. */
 class EventReader {
   readonly #expected: ReadonlyMap<string, readonly string[]>;
   readonly #close: () => void;

@@ -1,4 +1,4 @@
-// Runs the application on mesos-framework in a process of its own and keeps what it says.
+// Runs the mesos-framework application in a child process and records its events.
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -22,7 +22,7 @@ export interface Said {
 export interface App {
   readonly said: Said[];
   tell(order: Readonly<Record<string, unknown>>): void;
-  /** The first thing said from position `from` on that fits. */
+  /** Waits for the first matching event at or after index `from`. */
   hears(what: string, fits: (said: Said) => boolean, from?: number): Promise<Said>;
   stop(): Promise<void>;
 }

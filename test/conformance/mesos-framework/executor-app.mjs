@@ -1,5 +1,5 @@
-// An executor on the npm package mesos-framework, unmodified: runs each task by saying so, sends messages back in upper
-// case, and ends a task when it is told to kill it.
+// An executor built on the unmodified npm package mesos-framework. It reports each task as running, echoes messages in
+// upper case, and reports TASK_KILLED on a kill.
 import { randomBytes } from "node:crypto";
 import { createRequire } from "node:module";
 

@@ -1,4 +1,4 @@
-// A real client that nobody here wrote: the npm package mesos-framework 0.5.3, unmodified, as scheduler and executor.
+// Tests a third-party client: the unmodified npm package mesos-framework 0.5.3, as scheduler and executor.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -31,8 +31,8 @@ async function runningTasks(app: App, count: number): Promise<string[]> {
   });
 }
 
-describe("the scheduler of mesos-framework", () => {
-  test("subscribes at a master that does not lead, follows the redirect, launches, kills and reconciles", async () => {
+describe("mesos-framework scheduler", () => {
+  test("follows a follower's redirect, then launches, kills and reconciles tasks", async () => {
     const leader = await cluster.leader();
     const other = cluster.masters.find((master) => master !== leader);
     const app = await startApp({
@@ -61,7 +61,7 @@ describe("the scheduler of mesos-framework", () => {
     }
   });
 
-  test("keeps its tasks through the death of the leading master", async () => {
+  test("keeps its tasks across a leader failover", async () => {
     const leader = await cluster.leader();
     const app = await startApp({ port: portOf(leader.api), frameworkName: "failover", tasks: { sleeper } });
     try {
@@ -89,8 +89,8 @@ describe("the scheduler of mesos-framework", () => {
   });
 });
 
-describe("the executor of mesos-framework", () => {
-  test("runs as a custom executor: updates, messages both ways, kill", async () => {
+describe("mesos-framework executor", () => {
+  test("runs as a custom executor and handles status updates, messages and kills", async () => {
     const leader = await cluster.leader();
     const command = `exec ${process.execPath} --no-deprecation ${join(import.meta.dirname, "executor-app.mjs")}`;
     const resources = [

@@ -1,5 +1,5 @@
-// An application on the npm package mesos-framework, unmodified, as its README shows one. The test starts it in a
-// process of its own, tells it what to do and reads what it saw. When the master it talks to is gone it is told another.
+// A scheduler built on the unmodified npm package mesos-framework. The test forks it, sends it commands and reads its
+// events. After a failover the test sends it the new leader's port.
 import { createRequire } from "node:module";
 
 const require = createRequire(import.meta.url);
@@ -11,11 +11,11 @@ const scheduler = new Scheduler({
   logging: { path: "logs", fileName: "scheduler.log", level: "error" },
   frameworkFailoverTimeout: 60,
   exponentialBackoffMinimum: 0.1,
-  // Longer than the 15 s between heartbeats, which this client takes for silence otherwise. Seconds.
+  // In seconds. Must exceed the 15 s heartbeat interval, or this client times out.
   masterConnectionTimeout: 60,
   ...options,
   tasks: Object.fromEntries(Object.entries(tasks).map(([name, task]) => [name, messagesOf(task)])),
-  // The package's own offer handling knows command tasks only: with an executor an application brings its own.
+  // The package's offer handler supports only command tasks, so a custom executor needs its own handler.
   ...(executorTask === undefined ? {} : { handlers: { OFFERS: launchOnce } }),
 });
 let launched = false;
@@ -57,7 +57,7 @@ process.on("message", (order) => {
   }
 });
 
-/** The package wants its own message objects where the test writes plain ones. */
+/** Converts the test's plain task to the message objects that the package requires. */
 function messagesOf({ command, ...task }) {
   return { ...task, commandInfo: new mesos.CommandInfo(null, null, true, command, null, null) };
 }

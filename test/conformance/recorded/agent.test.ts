@@ -1,4 +1,4 @@
-// What was recorded from a real Mesos agent, asked of a real one of ours that has run the same tasks.
+// Replays requests recorded from a Mesos agent against a Tepui agent that has run the same tasks.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -11,10 +11,10 @@ import { bodyOf, type Ids, namesOf, type Recording, recordingOf, withIds } from 
 import { registeredAgent, TestFramework, withoutLength } from "./target.ts";
 
 const RECORDED_RESOURCES = "cpus:2;mem:4096;disk:8192;ports:[31000-32000]";
-/** Every connection of ours is kept, which Node says in headers of its own. */
+/** Node adds these headers because Tepui keeps connections alive. */
 const OF_THE_CONNECTION: ReadonlySet<string> = new Set(["Connection", "Keep-Alive"]);
 
-/** Recorded from the master; agents answer alike. */
+/** Recorded from the master; agents respond the same way. */
 const OF_BOTH = ["legacy/logging-toggle", "legacy/system-stats.json"];
 const inScope = [...namesOf("agent"), ...OF_BOTH].filter(
   (name) => !AGENT_OUT_OF_SCOPE.some(({ exchange }) => exchange.test(name)),
@@ -62,11 +62,11 @@ it.each(inScope)("%s", async (name) => {
   expect(unexplained).toEqual([]);
 });
 
-it("leaves no row of the table of differences unused", () => {
+it("uses every entry in the table of expected differences", () => {
   expect(AGENT_DIFFERENCES.filter((row) => !used.has(row)).map(({ what }) => String(what))).toEqual([]);
 });
 
-/** Sandboxes are where ours are, and go by the name of their latest run: ids of containers differ. */
+/** Rewrites sandbox paths to the test's work directory and to `runs/latest`, because container ids differ. */
 function onOurDisk(recording: Recording): Recording {
   const text = JSON.stringify(recording)
     .replaceAll("/var/lib/mesos/agent", join(cluster.dataDirectory, "a1"))

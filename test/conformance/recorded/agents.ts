@@ -1,20 +1,20 @@
-// Recorded exchanges about agents that operators take out of the offers, drain and give up, and about maintenance of
-// machines: each series brings the cluster from one recorded moment to the next.
+// Replays the recorded exchanges for deactivating, draining and removing agents, and for machine maintenance. Each step
+// leaves the cluster in the state that the next one expects.
 import { answerDifferences, eventDifferences } from "./compare.ts";
 import { type Differences, send, withFramework } from "./exchanges.ts";
 import { type Ids, type Json, type Recording, recordingOf } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";
 import { ask, registeredAgent, type Target, type TestFramework } from "./target.ts";
 
-/** Between two looks at an agent that drains. */
+/** Polling interval while an agent drains. */
 const POLL_MS = 50;
 const POLLS_MAX = 200;
 
-/** What the recorded agent had and ours has not; and what its task holds, which may have ended a moment before. */
+/** Ignored fields: the recorded agent's configuration, and the resources of a task that may have just terminated. */
 const OF_THE_AGENT_ITSELF =
   /\.(agent_info|(total|allocated|used)_resources|domain|(un)?reserved_resources|resources|attributes)\b/;
 
-/** Run on the agent when the step comes; the framework acknowledges an update when it is read. */
+/** The task to launch before each of these steps. The framework acknowledges an update when the test reads it. */
 const TASKS: ReadonlyMap<string, string> = new Map([
   ["operator/drain-agent", "t-drained"],
   ["operator/mark-agent-gone", "t-gone"],
@@ -53,7 +53,7 @@ async function step(target: Target, framework: TestFramework, name: string): Pro
   return [...differences, ...said, ...(await eventsOf(framework, recording, ids))];
 }
 
-/** The words in which a list says how an agent drains. */
+/** Extracts `drain_info` from a JSON response. */
 function drainInfoIn(text: string): string | undefined {
   return /"drain_info":\{[^}]*\{[^}]*\}[^}]*\}[^}]*\}/.exec(text)?.[0];
 }
@@ -76,10 +76,10 @@ async function untilDrained(target: Target, framework: TestFramework): Promise<v
     if (text.includes('"DRAINED"')) return;
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
-  throw new Error("the agent does not come to its end of draining");
+  throw new Error("timed out waiting for the agent to drain");
 }
 
-/** The schedule is compared word by word: it is given back as it was posted. */
+/** The schedule is compared by value, because it must be returned as it was posted. */
 export async function maintenanceExchanges(
   target: Target,
   names: readonly string[],
@@ -119,7 +119,7 @@ interface MachineName {
   readonly ip: string;
 }
 
-/** As the agent of the target says it. */
+/** Returns the hostname and IP address that the target's agent reports. */
 async function machineOfAgent(target: Target): Promise<MachineName> {
   const id = await registeredAgent(target.port);
   const { text } = await ask(target.port, { method: "GET", path: "/state", headers: {} });
@@ -127,7 +127,7 @@ async function machineOfAgent(target: Target): Promise<MachineName> {
   return { hostname: agent.hostname, ip: agent.pid.replace(/^.*@/, "").replace(/:\d+$/, "") };
 }
 
-/** The recorded agent's machine is that of ours, also in texts. */
+/** Replaces the recorded machine with the target's, including inside embedded JSON strings. */
 function onMachine(recording: Recording, { hostname, ip }: MachineName): Recording {
   const plain = (name: string, address: string) => `"hostname":"${name}","ip":"${address}"`;
   const inText = (name: string, address: string) => plain(name, address).replaceAll('"', '\\"');
@@ -137,14 +137,14 @@ function onMachine(recording: Recording, { hostname, ip }: MachineName): Recordi
   return JSON.parse(text) as Recording;
 }
 
-/** The framework is asked at once, and again when the second that it has refused for is over. */
+/** The framework gets an inverse offer immediately, and another when its one-second filter expires. */
 function inverseOffersIn({ scheduler_stream_events, stream_events }: Recording): Json | undefined {
   return [...(scheduler_stream_events ?? []), ...(stream_events ?? [])].find(
     ({ type }) => type === "INVERSE_OFFERS",
   );
 }
 
-/** What is outstanding is rescinded and offered again; when that was recorded first, nothing was outstanding. */
+/** Expects outstanding offers to be rescinded and offered again. The first recording had no outstanding offers. */
 async function offersAgain(framework: TestFramework, recording: Recording): Promise<Differences> {
   const events = recording.scheduler_stream_events ?? [];
   await framework.nextOf("RESCIND");
@@ -152,7 +152,7 @@ async function offersAgain(framework: TestFramework, recording: Recording): Prom
   return shapeDifferences(recorded, await framework.nextOf("OFFERS"));
 }
 
-/** Whatever the order of the fields. */
+/** Serializes with sorted keys. */
 function inOrder(value: Json): string {
   if (Array.isArray(value)) return `[${value.map(inOrder).join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);

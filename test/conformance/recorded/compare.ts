@@ -1,4 +1,4 @@
-// One answer against the recorded one: status, headers, body. Each difference is a line.
+// Compares the status, headers and body of a response with the recording. Returns one line per difference.
 
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { MessageType } from "../../../src/contract/schema.ts";
@@ -6,10 +6,10 @@ import type { Answer } from "../../unit/api/support/client.ts";
 import { fromProtobuf, type Ids, type Json, type Recording, withIds } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";
 
-/** Headers whose value is another one every time. */
+/** Headers whose value differs in every response. */
 const VOLATILE: ReadonlySet<string> = new Set(["date", "mesos-stream-id"]);
 
-/** @param ids those that the recorded ids stand for */
+/** @param ids replacements for the recorded ids */
 export function answerDifferences(recording: Recording, answer: Answer, ids: Ids): readonly string[] {
   const status = statusDifferences(recording, answer);
   if (status.length > 0) return status;
@@ -38,7 +38,10 @@ export function headerDifferences({ response }: Recording, answer: Answer, ids: 
   });
 }
 
-/** Bodies differ in length, but a length must be that of its own body; that of HEAD has none. */
+/**
+ * Body lengths differ from the recording, so Content-Length is checked against the actual body. HEAD responses have no
+ * body.
+ */
 function lengthDifferences(answer: Answer, length: string): readonly string[] {
   if (answer.body.length === 0 || Number(length) === answer.body.length) return [];
   return [`header Content-Length: ${length} for ${answer.body.length} bytes`];
@@ -56,7 +59,7 @@ function protobufDifferences(base64: string, answer: Answer): readonly string[] 
   return shapeDifferences(fromProtobuf(type, Buffer.from(base64, "base64")), fromProtobuf(type, answer.body));
 }
 
-/** Beside its shape, what the master itself says must be said in the same words. */
+/** Compares the shape, and also the exact message of a status update that the master generated. */
 export function eventDifferences(recorded: Json, ours: Json, ids: Ids): readonly string[] {
   const shapes = shapeDifferences(recorded, ours);
   const [said, weSay] = [recorded.update?.status, ours.update?.status];

@@ -1,10 +1,10 @@
-// Where we differ from the recorded Mesos, and why. A row that no exchange needs fails the test, as does a difference
-// without a row. docs/reference/mesos-compatibility.md tells the same to users.
+// Intentional differences from the Mesos master, also listed in docs/reference/mesos-compatibility.md. The test fails on an unused
+// entry and on an unlisted difference.
 
 export interface Difference {
-  /** Which exchanges. */
+  /** Matches the exchange name. */
   readonly exchange: RegExp;
-  /** Which of their differences, as the comparison words them. */
+  /** Matches the line that the comparison reports. */
   readonly what: RegExp;
   readonly why: string;
 }
@@ -18,86 +18,86 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     exchange: /^operator\/crash-remove-quota-unset-role$/,
     what: /^status: 400 instead of none$/,
-    why: "Mesos aborts; ours answers REMOVE_QUOTA as it answers DELETE /quota/ROLE.",
+    why: "Mesos aborts; Tepui handles REMOVE_QUOTA like DELETE /quota/ROLE.",
   },
   {
     exchange: /^legacy\/state-summary-jsonp$/,
     what: /^status: 403 instead of 200$/,
-    why: "jsonp lets every page that somebody opens read the cluster: it is answered with --allow-jsonp only.",
+    why: "JSONP lets any website read the cluster state, so it requires --allow-jsonp.",
   },
   {
     exchange: /^(operator\/(list-files|read-file)|legacy\/files-debug)$/,
     what: /^status of (LIST_FILES: 400|READ_FILE: 200) instead of 404$|^\.\/master\/log: added$/,
-    why: "The recorded master had no log file; ours has one.",
+    why: "The recorded master had no log file; the test's master has one.",
   },
   {
     exchange: /^legacy\//,
     what: /^headers: Date,ETag,Content-Length,Content-Type instead of Date,Content-Length,Content-Type$/,
-    why: "Whoever polls long answers can ask whether anything has changed.",
+    why: "An ETag lets clients that poll large responses make conditional requests.",
   },
   {
     exchange: /^legacy\/help$/,
     what: /^body: /,
-    why: "Our own words, about our own calls.",
+    why: "Tepui has its own help text.",
   },
   {
     exchange: /./,
     what: /(^|\.)(version_info\.git_tag): added$/,
-    why: "Tepui's own version stands in git_tag; `version` is that of the Mesos API.",
+    why: "git_tag holds Tepui's version; `version` is the Mesos API version.",
   },
   {
     exchange: /./,
     what: /(version_info\.|^\.)(build_date|build_time|build_user|git_sha): missing$/,
-    why: "A master that was not told of its build says nothing of it.",
+    why: "The master reports build information only if it was given any.",
   },
   {
     exchange: /./,
     what: /agent_info\.checkpoint: missing$/,
-    why: "AgentInfo of the v1 API has no such field: Mesos lets an internal one through in two of its four messages.",
+    why: "AgentInfo in the v1 API has no such field: Mesos leaks an internal one in two of its four messages.",
   },
   {
     exchange: /^legacy\/roles$/,
     what: /^\.roles\[0\]\.(allocated|quota\.consumed)\.ports: missing$/,
-    why: "The recorded task held ports; ours has none.",
+    why: "The recorded task had ports; the test's task has none.",
   },
   {
     exchange: /^legacy\/slaves-drain(ing|ed)$/,
     what: /^\.slaves\[0\]\.(used_resources_full: empty|unreserved_resources_full\[disk\]\.disk: missing)$/,
-    why: "The recorded agent had a second disk, and a task that took its time to end.",
+    why: "The recorded agent had a second disk and a task that was slow to terminate.",
   },
   {
     exchange: /^(operator|legacy)\/(reserve|create-volumes)/,
     what: /^body: Invalid (RESERVE|CREATE) operation on agent \S+ at slave\(1\)@127\.0\.0\.1:\d+ /,
-    why: "The same sentence, with the port of another agent.",
+    why: "The same message with a different agent port.",
   },
   {
     exchange: /^operator\/(reserve-resources-too-much|unreserve-resources-volume-in-place|grow-volume)$/,
     what: /^body: .* does not contain (.+) instead of .* does not contain \1$/,
-    why: "The same sentence, with resources in the order of their names, and of all that is free at that moment.",
+    why: "The same message, but it lists all currently free resources, sorted by name.",
   },
   {
     exchange: /^scheduler\/launch-no-such-command$/,
     what: /^(event TASK_(STARTING|RUNNING): not sent|\.update\.status\.(source: SOURCE_AGENT instead of SOURCE_EXECUTOR|container_status: missing|reason: added))$/,
-    why: "Mesos says RUNNING before its executor tries the command; ours fails the launch, with the reason.",
+    why: "Mesos reports RUNNING before its executor runs the command; Tepui fails the launch with a reason.",
   },
   {
     exchange: /^scheduler\/launch-group$/,
     what: /^\.update\.status\.container_status\.(network_infos|executor_pid): added$/,
-    why: "Mesos says where a task of a pod is while it runs; ours says it with every status, as of any task.",
+    why: "Mesos reports a pod task's address only while it runs; Tepui includes it in every status, as for any task.",
   },
   {
     exchange: /^scheduler\/launch-group$/,
     what: /^\.offers\.offers\[0\]\.executor_ids: missing$/,
-    why: "The recorded offer was made while the executor lived, ours after its end.",
+    why: "The recorded offer was made while the executor was running; Tepui's is made after it exits.",
   },
   {
     exchange: /^scheduler\/stream-agent-unregisters$/,
     what: /^(\.update\.status\.|message of TASK_LOST)/,
-    why: "Our agent kills its tasks before it leaves and says so; Mesos' leaves them to be declared lost.",
+    why: "Tepui's agent kills its tasks and reports that before it unregisters; Mesos marks them lost.",
   },
   {
     exchange: /^scheduler\/launch-(too-much|group-invalid)$/,
     what: /^message of TASK_ERROR: /,
-    why: "The same sentence, with resources in the order of their names.",
+    why: "The same message with resources sorted by name.",
   },
 ];

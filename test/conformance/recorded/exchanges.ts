@@ -1,4 +1,4 @@
-// Sends the recorded requests to a cluster and gathers how it differs from Mesos. Who calls decides what is expected.
+// Sends recorded requests to a cluster and collects the differences from Mesos. The caller decides which are expected.
 import { decodeJson, decodeProtobuf, encodeJson } from "../../../src/contract/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { SchedulerCall } from "../../../src/contract/types.ts";
@@ -19,7 +19,7 @@ import { ask, RecordStream, type Target, TestFramework, withoutLength, withPatie
 
 export type Differences = readonly string[];
 
-/** Requests that are answered without a stream's help. */
+/** Replays a request that involves no event stream. */
 export async function plainExchange(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
   return withFramework(target, undefined, async (framework) => {
@@ -30,7 +30,7 @@ export async function plainExchange(target: Target, name: string): Promise<Diffe
   });
 }
 
-/** The framework is torn down at the end, however it comes. */
+/** Always tears the framework down afterward. */
 export async function withFramework<Value>(
   target: Target,
   request: string | undefined,
@@ -44,7 +44,7 @@ export async function withFramework<Value>(
   }
 }
 
-/** Requests after which events come on the framework's own stream. */
+/** Replays a request that causes events on the framework's stream. */
 export async function exchangeWithEvents(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
   const protobuf = recording.request.body_base64 !== undefined;
@@ -57,7 +57,7 @@ export async function exchangeWithEvents(target: Target, name: string): Promise<
   });
 }
 
-/** Ours are gathered until the last of the recorded ones has come, then each is held against its twin. */
+/** Collects events until the last recorded one arrives, then compares each with its recorded counterpart. */
 async function eventsDifferences(
   framework: TestFramework,
   events: readonly Json[],
@@ -87,13 +87,13 @@ function nameOf(event: Json): string {
   return event.update?.status.state ?? event.type;
 }
 
-/** The same kind of event of the same task. */
+/** Matches events of the same kind for the same task. */
 function sameAs(event: Json): (other: Json) => boolean {
   const task = event.update?.status.task_id.value;
   return (other) => nameOf(other) === nameOf(event) && other.update?.status.task_id.value === task;
 }
 
-/** Subscriptions: the stream's head and its first records. */
+/** Compares the headers and first records of a subscription. */
 export async function subscription(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
   const ids = FAILOVERS.has(name) ? await leftFramework(target) : { agent: await target.agentId() };
@@ -110,7 +110,7 @@ export async function subscription(target: Target, name: string): Promise<Differ
   }
 }
 
-/** The end that a stream comes to when its framework subscribes again. */
+/** Compares how a stream closes when its framework resubscribes. */
 export async function streamThatFailsOver(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
   const stream = await open(target, recording, {});
@@ -128,7 +128,7 @@ export async function streamThatFailsOver(target: Target, name: string): Promise
   }
 }
 
-/** A state of the cluster in which every list of the operator's answers has something in it. */
+/** Replays operator requests after populating every list in their responses. */
 export async function operatorExchanges(
   target: Target,
   names: readonly string[],
@@ -152,7 +152,7 @@ export async function operatorExchanges(
   });
 }
 
-/** Quotas before, when and after they are set, in the order given, of roles in any order. */
+/** Replays the quota requests in the given order. Roles in a response may be in any order. */
 export async function quotaExchanges(
   target: Target,
   names: readonly string[],
@@ -182,7 +182,7 @@ function headDifferences(recording: Recording, answer: Answer, ids: Ids): Differ
   return [...statusDifferences(recording, answer), ...headerDifferences(recording, answer, ids)];
 }
 
-/** The fields by name, and the quotas of a list by their text. */
+/** Serializes with sorted keys and sorted lists. */
 function inOrder(value: Json): string {
   if (Array.isArray(value)) return `[${value.map(inOrder).sort().join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
@@ -190,7 +190,7 @@ function inOrder(value: Json): string {
   return `{${fields.map((name) => `${name}:${inOrder(value[name])}`).join(",")}}`;
 }
 
-/** The weights before, when and after they are set, in the order given: what was set is shown as it was recorded. */
+/** Replays the weights requests in the given order. Response bodies must match exactly. */
 export async function weightsExchanges(
   target: Target,
   names: readonly string[],
@@ -214,7 +214,7 @@ export async function weightsExchanges(
   });
 }
 
-/** Reservations and volumes that come and go, in the order given; what is offered is rescinded for them. */
+/** Replays the reservation and volume requests in the given order. They rescind outstanding offers. */
 export async function operationsExchanges(
   target: Target,
   names: readonly string[],
@@ -236,13 +236,13 @@ export async function operationsExchanges(
   });
 }
 
-/** With our agent in forms. */
+/** Replaces the agent id in form-encoded bodies. */
 function hereAndNow(recording: Recording, { agent = "" }: Ids): Recording {
   const text = JSON.stringify(recording).replace(/slaveId=[\da-f-]+-S\d+/, `slaveId=${agent}`);
   return JSON.parse(text) as Recording;
 }
 
-/** What a framework hears when the agent that runs its task leaves for good. */
+/** Compares the events that a framework receives when its task's agent unregisters. */
 export async function agentThatLeaves(target: Target, name: string): Promise<Differences> {
   const framework = await TestFramework.start(target, name);
   try {
@@ -254,7 +254,7 @@ export async function agentThatLeaves(target: Target, name: string): Promise<Dif
     const records = recordsOf(name, recordingOf(name).response);
     const differences: string[] = [];
     for (const recorded of records.slice(-3)) {
-      // In this order; what its task has left may have been offered, and be rescinded, besides.
+      // These must arrive in order. The task's freed resources may also be offered and rescinded in between.
       const ours = await framework.nextOf(recorded.type);
       differences.push(...eventDifferences(recorded, ours, ids));
     }
@@ -265,7 +265,7 @@ export async function agentThatLeaves(target: Target, name: string): Promise<Dif
   }
 }
 
-/** What an operator hears of one framework's life and of an agent that leaves and of one that comes. */
+/** Compares the operator events for a framework's lifecycle and for the removal and addition of an agent. */
 export async function operatorStreams(target: Target): Promise<ReadonlyMap<string, Differences>> {
   const names = ["operator/subscribe-stream", "operator/subscribe-stream-agent-added-removed"];
   const stream = await open(target, recordingOf(names[0] ?? ""), {});
@@ -291,7 +291,7 @@ function heardDifferences(recording: Recording, answer: Answer, heard: readonly 
     ...streamHeadDifferences(recording, answer),
     ...types.flatMap((type) => {
       const ours = heard.find((event) => event.type === type);
-      if (ours === undefined) return [`${type}: not heard`];
+      if (ours === undefined) return [`${type}: not received`];
       const twin = records.find((event) => event.type === type && alike(event, ours));
       return shapeDifferences(
         withoutState(twin ?? records.find((event) => event.type === type)),
@@ -301,12 +301,12 @@ function heardDifferences(recording: Recording, answer: Answer, heard: readonly 
   ];
 }
 
-/** An update is compared with one of the same state. */
+/** Only updates with the same task state are compared. */
 function alike(recorded: Json, ours: Json): boolean {
   return recorded.task_updated?.state === ours.task_updated?.state;
 }
 
-/** The state that comes first depends on what was there before; GET_STATE is compared elsewhere. */
+/** The initial state depends on earlier tests. GET_STATE is compared elsewhere. */
 function withoutState(event: Json): Json {
   if (event.subscribed?.get_state === undefined) return event;
   const lists = Object.keys(event.subscribed.get_state).sort();
@@ -327,19 +327,19 @@ async function until(heard: readonly Json[], type: string): Promise<void> {
   }
 }
 
-/** Events that a call causes; the others came in between for reasons of their own. */
+/** Event types that a call causes. Other events in the recording are unrelated. */
 const CAUSED: ReadonlySet<string> = new Set(["UPDATE", "FAILURE", "MESSAGE", "RESCIND"]);
-/** Events of a subscription that come whatever else happens in the cluster. */
+/** Event types that a subscription receives regardless of other cluster activity. */
 const COMPARED: ReadonlySet<string> = new Set(["SUBSCRIBED", "HEARTBEAT", "OFFERS", "ERROR"]);
 const FAILOVERS: ReadonlySet<string> = new Set(["scheduler/subscribe-failover"]);
-/** Their requests name no offer, or one that never was. */
+/** These requests refer to no offer, or to a nonexistent one. */
 const NEEDS_NO_OFFER: ReadonlySet<string> = new Set([
   "scheduler/kill",
   "scheduler/reconcile-implicit",
   "scheduler/reconcile-explicit",
 ]);
 
-/** Brings about what the recorded cluster had before. */
+/** Recreates the state that the recorded cluster had before the request. */
 async function prepare(framework: TestFramework, name: string): Promise<void> {
   if (name === "scheduler/error-call-after-teardown") await framework.call({ type: "TEARDOWN" });
   if (NEEDS_NO_OFFER.has(name)) {
@@ -375,7 +375,7 @@ function open(target: Target, recording: Recording, ids: Ids): Promise<RecordStr
   });
 }
 
-/** The same subscription once more, with the id that the framework has got. */
+/** Resubscribes with the framework's assigned id. */
 function reopen(target: Target, name: string, framework: string): Promise<RecordStream> {
   const { request } = recordingOf(name);
   const call = callOf(recordingOf(name));
@@ -399,7 +399,7 @@ function callOf(recording: Recording): SchedulerCall {
   return decoded.value;
 }
 
-/** A stream id that was the right one then is replaced by the right one now. */
+/** Replaces a valid recorded stream id with the current one. */
 function headersOf(recording: Recording, ids: Ids): Readonly<Record<string, string>> {
   const headers = withoutLength(recording.request.headers);
   const recorded = headers["Mesos-Stream-Id"];
@@ -418,7 +418,7 @@ function streamHeadDifferences(recording: Recording, answer: Answer): Difference
   return status.length > 0 ? status : headerDifferences(recording, answer, {});
 }
 
-/** Events of a subscription in the format in which it was asked for. */
+/** Decodes the events of a subscription in its requested format. */
 class TestEvents {
   frameworkId = "";
   private readonly stream: RecordStream;
@@ -455,7 +455,7 @@ class TestEvents {
   }
 }
 
-/** A framework that the test started is torn down; one that was refused never was. */
+/** Closes the stream, and tears down the framework unless its subscription was rejected. */
 async function end(target: Target, stream: RecordStream, frameworkId: string): Promise<void> {
   if (frameworkId !== "") {
     const body = JSON.stringify({ type: "TEARDOWN", teardown: { framework_id: { value: frameworkId } } });

@@ -1,9 +1,9 @@
-// The recorded exchanges against a real cluster: three master processes and an agent process with real tasks.
+// Replays the recorded exchanges against three master processes and an agent process with real tasks.
 import { eventually, startTestCluster } from "../../support/cluster.ts";
 import { recordedExchanges } from "./suite.ts";
 import { registeredAgent, type Target } from "./target.ts";
 
-/** Those of the agent in the recordings: some answers name the capacity of the cluster. */
+/** Must match the recorded agent, because some responses include the cluster's capacity. */
 const RECORDED_RESOURCES = "cpus:2;mem:4096;disk:8192;ports:[31000-32000]";
 
 recordedExchanges(startCluster);
@@ -23,7 +23,7 @@ async function startCluster(): Promise<Target> {
       await agent?.end("SIGUSR1");
     },
     async startAgent() {
-      await eventually("the other agent to have ended", () => agent?.pid() === undefined);
+      await eventually("the previous agent to exit", () => agent?.pid() === undefined);
       agent?.start();
       await registeredAgent(port);
     },

@@ -1,4 +1,4 @@
-// The exchanges recorded from a real Mesos, with the ids of that cluster replaced by those of the cluster under test.
+// Loads the exchanges recorded from Mesos and replaces their ids with those of the cluster under test.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, "..", "..", "recorded");
 export type Json = any;
 
 export interface Recording {
-  /** `scheduler/kill` */
+  /** For example `scheduler/kill`. */
   readonly name: string;
   readonly request: {
     readonly method: string;
@@ -31,13 +31,13 @@ export interface Recording {
     readonly records_base64?: readonly string[];
     readonly closed_by_peer?: boolean;
   };
-  /** What a framework heard of an operator's call. */
+  /** Events that a framework received because of an operator call. */
   readonly scheduler_stream_events?: readonly Json[];
   readonly stream_events?: readonly Json[];
   readonly stream_events_base64?: readonly string[];
 }
 
-/** What stands for the recorded cluster's ids. */
+/** Replacements for the recorded cluster's ids. */
 export interface Ids {
   readonly framework?: string | undefined;
   readonly agent?: string | undefined;
@@ -58,7 +58,7 @@ export function recordingOf(name: string): Recording {
   return JSON.parse(readFileSync(join(root, `${name}.json`), "utf8"));
 }
 
-/** Replaces the ids that the recorded master and its clients had; made-up ones stay. */
+/** Replaces the ids that the recorded master assigned. Deliberately invalid ids are left alone. */
 export function withIds(text: string, ids: Ids): string {
   const uuid = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
   return text
@@ -69,7 +69,7 @@ export function withIds(text: string, ids: Ids): string {
     .replaceAll("(valid)", ids.framework ?? "no-framework");
 }
 
-/** The request's body with our ids; undefined if it has none. */
+/** Returns the request body with the ids replaced, or undefined if there is none. */
 export function bodyOf({ request }: Recording, ids: Ids): Buffer | undefined {
   if (request.body !== undefined) return Buffer.from(withIds(JSON.stringify(request.body), ids));
   if (request.body_text !== undefined) return Buffer.from(request.body_text);
@@ -94,7 +94,7 @@ function replaced(value: unknown, ids: Ids): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, replaced(field, ids)]));
 }
 
-/** A stream's records as JSON, whatever they were recorded in. */
+/** Returns a stream's records as JSON, whether they were recorded as JSON or protobuf. */
 export function recordsOf(
   name: string,
   { records, records_base64 = [] }: Recording["response"],

@@ -1,4 +1,4 @@
-// Which recorded exchanges are not sent to our cluster, and why. Every other one of the master's is.
+// Lists the master's recorded exchanges that are not replayed, with the reasons.
 
 export interface OutOfScope {
   readonly exchange: RegExp;
@@ -9,7 +9,7 @@ export const OUT_OF_SCOPE: readonly OutOfScope[] = [
   {
     exchange:
       /^scheduler\/(create|create-invalid-dropped|destroy|reserve|reserve-create-chain-one-accept|unreserve|launch-shared-volume|launch-with-volume)$/,
-    why: "asks for reservations and volumes that the target has not; unit tests cover the operations and their feedback",
+    why: "needs reservations and volumes that the target lacks; unit tests cover the operations and their feedback",
   },
   {
     exchange:
@@ -18,27 +18,27 @@ export const OUT_OF_SCOPE: readonly OutOfScope[] = [
   },
   {
     exchange: /^scheduler\/launch-health-and-check$/,
-    why: "its two checks end in any order; the task is in the other exchanges, with its checks",
+    why: "its two checks finish in any order; other exchanges cover the same task and checks",
   },
   {
     exchange: /^scheduler\/launch-limits-unsupported$/,
-    why: "resource limits are taken in a plain LAUNCH, which Mesos refuses",
+    why: "Tepui accepts resource limits in a plain LAUNCH, which Mesos rejects",
   },
   { exchange: /^scheduler\/subscribe-rich-agent$/, why: "needs an agent with reservations and disks" },
   {
     exchange: /^operator\/subscribe-stream-drain-gone$|^protobuf\/operator-subscribe-stream-drain-gone$/,
-    why: "needs an agent with disks; what a stream tells of draining (nothing) is in the unit tests",
+    why: "needs an agent with disks; unit tests check that draining emits no stream events",
   },
   {
     exchange:
       /^operator\/get-(agents-(after-gone|reserved|with-reservations)|operations|state-agent-removed|roles-(set|reserved)|executors-custom)$/,
-    why: "another moment of an exchange that is sent: what it shows beyond that is not there yet",
+    why: "repeats a replayed request in a cluster state that the test does not set up yet",
   },
-  { exchange: /^protobuf\/agent-/, why: "of the agent" },
+  { exchange: /^protobuf\/agent-/, why: "belongs to the agent API" },
   {
     exchange:
       /^legacy\/(frameworks-completed|tasks-by-limit-1-order-asc|roles-set|slaves-(rich|with-reservations)|state-(completed|reserved|rich))$/,
-    why: "another moment of an exchange that is sent",
+    why: "repeats a replayed request in another cluster state",
   },
   {
     exchange: /^legacy\/metrics/,

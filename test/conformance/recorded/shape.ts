@@ -1,7 +1,7 @@
-// Whether two JSON values are of one shape: the same keys, the same types, equal enums; of lists the first elements.
+// Compares the shape of two JSON values: keys, types and enum values. Only the first element of a list is compared.
 import type { Json } from "./recordings.ts";
 
-/** Fields whose text is a word of the protocol, not data. */
+/** Enum fields, which are compared by value. */
 const WORDS: ReadonlySet<string> = new Set([
   "type",
   "state",
@@ -14,7 +14,9 @@ const WORDS: ReadonlySet<string> = new Set([
 /** Maps whose keys are data. */
 const DATA_KEYED: ReadonlySet<string> = new Set(["flags", "attributes", "reserved_resources_full"]);
 
-/** What frameworks and agents may say of themselves or not: shown as it came, and not every one of ours says the same. */
+/**
+ * Optional fields that frameworks and agents report about themselves. They are passed through and vary between tests.
+ */
 const THEIR_OWN = [
   "hostname",
   "principal",
@@ -48,7 +50,7 @@ function listDifferences(recorded: readonly Json[], ours: readonly Json[], path:
   return shapeDifferences(recorded[0], ours[0], `${path}[0]`);
 }
 
-/** Resources stand in any order: the same names must be there, each in the same form. */
+/** Resources are unordered, so they are paired by name. */
 function byName(recorded: readonly Json[], ours: readonly Json[], path: string): readonly string[] {
   return recorded.flatMap((resource) => {
     const twin = ours.find(({ name }) => name === resource.name);

@@ -1,4 +1,4 @@
-// The conformance suite: every recorded exchange of the master that is in scope, against any target.
+// The conformance suite: replays every in-scope recorded exchange of the master against a target.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dutyExchanges, maintenanceExchanges } from "./agents.ts";
 import { DIFFERENCES, type Difference } from "./differences.ts";
@@ -21,9 +21,9 @@ import type { Target } from "./target.ts";
 
 const FAILING_OVER = ["scheduler/failover-old-stream", "protobuf/scheduler-stream-failover"];
 const OPERATOR_STREAMS = /^operator\/subscribe-stream/;
-/** Acknowledges an update that our cluster never sent: taken and dropped, and nothing follows. */
+/** Acknowledges an update that this cluster never sent. The call is accepted and ignored, and causes no events. */
 const WITHOUT_EVENTS: ReadonlySet<string> = new Set(["protobuf/scheduler-acknowledge"]);
-/** In this order: weights that were set stay. */
+/** Order matters: weights persist once set. */
 const WEIGHTS = [
   "operator/get-weights",
   "legacy/weights",
@@ -32,7 +32,7 @@ const WEIGHTS = [
   "legacy/weights-set",
   "legacy/weights-put",
 ];
-/** In this order: at the end everything is as it was. */
+/** Order matters. The sequence restores the initial state. */
 const OPERATIONS = [
   "operator/reserve-resources-unknown-agent",
   "operator/reserve-resources-unreserved",
@@ -57,7 +57,7 @@ const OPERATIONS = [
   "legacy/reserve-ok",
   "legacy/unreserve-ok",
 ];
-/** In this order: at the end two roles keep an empty quota. */
+/** Order matters. The sequence leaves two roles with an empty quota. */
 const QUOTAS = [
   "operator/get-quota",
   "legacy/quota",
@@ -76,7 +76,7 @@ const QUOTAS = [
   "operator/get-quota-after-remove",
   "operator/update-quota-reset",
 ];
-/** In this order: at the end the agent is gone, and another is there. */
+/** Order matters. Afterward the agent is gone and a new one replaces it. */
 const DUTY = [
   "operator/deactivate-agent",
   "operator/get-agents-deactivated",
@@ -93,7 +93,7 @@ const DUTY = [
   "operator/mark-agent-gone-again",
   "scheduler/reconcile-gone-agent",
 ];
-/** In this order: at the end no machine is in the schedule. */
+/** Order matters. The sequence leaves the schedule empty. */
 const MAINTENANCE = [
   "operator/update-maintenance-schedule",
   "scheduler/accept-inverse-offers",
@@ -116,7 +116,7 @@ const MAINTENANCE = [
 const NEEDS_AGENT_TO_LEAVE = "scheduler/stream-agent-unregisters";
 
 const all = ["scheduler", "operator", "protobuf", "legacy"].flatMap(namesOf);
-/** Holds for a second, in which others would see it: it comes last. */
+/** Runs last, because it stays in effect for a second and would affect other exchanges. */
 const RAISES_LOG_LEVEL = "operator/set-logging-level";
 const others = all.filter((name) => !isOutOfScope(name) && name !== RAISES_LOG_LEVEL);
 const inScope = [...others, RAISES_LOG_LEVEL];
@@ -141,7 +141,7 @@ export function recordedExchanges(start: () => Promise<Target>): void {
     });
   }
 
-  describe("what was recorded from Mesos", () => {
+  describe("exchanges recorded from Mesos", () => {
     it.each(inScope.filter(isPlain))("%s", async (name) => {
       expect(unexplained(name, await plainExchange(target, name))).toEqual([]);
     });
@@ -163,54 +163,54 @@ export function recordedExchanges(start: () => Promise<Target>): void {
       expect(unexplained(NEEDS_AGENT_TO_LEAVE, differences)).toEqual([]);
     });
 
-    it("the operator's lists", async () => {
+    it("operator list calls", async () => {
       const names = inScope.filter(isList);
       for (const [name, differences] of await operatorExchanges(target, names)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("the operator's event streams", async () => {
+    it("operator event streams", async () => {
       for (const [name, differences] of await operatorStreams(target)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("weights, and what a framework hears when they change", async () => {
+    it("weight updates and the resulting framework events", async () => {
       for (const [name, differences] of await weightsExchanges(target, WEIGHTS)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("reservations and volumes by operators", async () => {
+    it("operator calls for reservations and volumes", async () => {
       for (const [name, differences] of await operationsExchanges(target, OPERATIONS)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("quotas, and what a framework hears when they change", async () => {
+    it("quota updates and the resulting framework events", async () => {
       for (const [name, differences] of await quotaExchanges(target, QUOTAS)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("an agent that is deactivated, drained and gone, and what a framework hears of it", async () => {
+    it("deactivating, draining and removing an agent, and the resulting framework events", async () => {
       for (const [name, differences] of await dutyExchanges(target, DUTY)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("maintenance of machines, and what a framework hears of it", async () => {
+    it("machine maintenance and the resulting framework events", async () => {
       for (const [name, differences] of await maintenanceExchanges(target, MAINTENANCE)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
 
-    it("leaves no row of the table of differences unused", () => {
+    it("uses every entry in the table of expected differences", () => {
       expect(DIFFERENCES.filter((row) => !used.has(row)).map(({ what }) => String(what))).toEqual([]);
     });
 
-    it("is all either compared or out of scope for a reason", () => {
+    it("compares every exchange that is not listed as out of scope", () => {
       const kinds = [isPlain, hasEvents, isSubscription, isList];
       const once = inScope.filter((name) => kinds.filter((kind) => kind(name)).length === 1);
       const otherwise = inScope.filter((name) => !once.includes(name));

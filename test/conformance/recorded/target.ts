@@ -1,4 +1,4 @@
-// The cluster under test, and a framework in it as the recordings had one.
+// The cluster under test, and a framework like the one in the recordings.
 
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { MessageType } from "../../../src/contract/schema.ts";
@@ -8,25 +8,25 @@ import { fromProtobuf, recordingOf } from "./recordings.ts";
 
 /** A cluster with one agent: 2 cpus, 4096 MB, attributes rack and zone, and nothing running. */
 export interface Target {
-  /** Of the leader's API on 127.0.0.1. */
+  /** The leader's API port on 127.0.0.1. */
   readonly port: number;
   agentId(): Promise<string>;
-  /** Makes the agent leave for good. */
+  /** Unregisters the agent permanently. */
   unregisterAgent(): Promise<void>;
-  /** Starts an agent after the other has left. */
+  /** Starts a new agent after the previous one has unregistered. */
   startAgent(): Promise<void>;
   stop(): Promise<void>;
 }
 
 const EVENT_PATIENCE_MS = 10_000;
 
-/** A subscribed framework that acknowledges every update and keeps what it was told. */
+/** A subscribed framework that acknowledges every update and tracks its offers. */
 export class TestFramework {
   readonly stream: RecordStream;
   readonly port: number;
   readonly format: "json" | "protobuf";
   private frameworkId = "";
-  /** Those held, the latest last: what a task frees may come as an offer of its own, beside what its launch left. */
+  /** Outstanding offers, newest last. Resources that a task frees may arrive in a separate offer. */
   private offerIds: readonly string[] = [];
   private readonly agentId: string;
 
@@ -37,7 +37,7 @@ export class TestFramework {
     this.format = format;
   }
 
-  /** @param request the recorded SUBSCRIBE whose FrameworkInfo it takes */
+  /** @param request the recorded SUBSCRIBE call that provides the FrameworkInfo */
   static async start(
     target: Pick<Target, "port" | "agentId">,
     request = "scheduler/subscribe-multi-role",
@@ -85,7 +85,7 @@ export class TestFramework {
     return event;
   }
 
-  /** What comes before it is passed over, for a bounded time. */
+  /** Waits for an event of one of the types and skips others, with a timeout. */
   nextOf(...types: readonly string[]): Promise<Json> {
     return withPatience(this.firstOf(types));
   }
@@ -104,7 +104,7 @@ export class TestFramework {
     }
   }
 
-  /** Waits for resources to accept. */
+  /** Waits until the framework has an offer. */
   async offered(): Promise<void> {
     if (this.offerIds.length === 0) await this.nextOf("OFFERS");
   }
@@ -115,7 +115,7 @@ export class TestFramework {
     return (await call(this.port, "/api/v1/scheduler", whole, headers)).status;
   }
 
-  /** Runs a command until it is killed. */
+  /** Launches a shell command as a task. */
   async launch(taskId: string, shell: string, more: object = {}): Promise<void> {
     await this.offered();
     const resources = [
@@ -137,7 +137,7 @@ export class TestFramework {
     await this.call({ type: "ACCEPT", accept });
   }
 
-  /** The task that the recorded answers show, until both of its checks have been told. */
+  /** Launches the task from the recordings and waits for the results of both its checks. */
   async launchRecorded(): Promise<void> {
     const [recorded] = recordingOf("scheduler/launch-health-and-check").request.body.accept.operations;
     const { labels, discovery, kill_policy, health_check, check } = recorded.launch.task_infos[0];
@@ -169,12 +169,12 @@ export function withoutLength(headers: Readonly<Record<string, string>>): Readon
 export function withPatience<Value>(promise: Promise<Value>): Promise<Value> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`nothing in ${EVENT_PATIENCE_MS} ms`)), EVENT_PATIENCE_MS);
+    timer = setTimeout(() => reject(new Error(`timed out after ${EVENT_PATIENCE_MS} ms`)), EVENT_PATIENCE_MS);
   });
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 
-/** The agent that is registered at a master. */
+/** Waits for an active agent and returns its id. */
 export async function registeredAgent(port: number): Promise<string> {
   const deadline = Date.now() + EVENT_PATIENCE_MS;
   while (Date.now() < deadline) {

@@ -1,5 +1,4 @@
-// Agents that are drained and machines that go down, on a real cluster: through a killed leader and a restarted agent, with
-// what the frameworks and the operator see of it.
+// Tests agent draining and machine maintenance on a real cluster, across a leader failover and an agent restart.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { HandScheduler } from "../../support/hand-scheduler.ts";
@@ -43,7 +42,7 @@ async function post(path: string, body: unknown): Promise<Response> {
   return fetch(`http://${api}${path}`, { method: "POST", body: JSON.stringify(body) });
 }
 
-test("a drain outlives the leader and the agent's process, ends every task and says why", async () => {
+test("a drain survives a failover and an agent restart, and kills every task with a reason", async () => {
   const { id } = await agentNow();
   const stubborn = { kill_policy: { grace_period: { nanoseconds: 600_000_000_000n } } };
   await scheduler.launch(
@@ -59,7 +58,7 @@ test("a drain outlives the leader and the agent's process, ends every task and s
   await agent?.end("SIGKILL");
   agent?.start();
   leader.start();
-  await eventually("the agent to be back", async () => (await said("agents", "list")).includes("draining"));
+  await eventually("the agent to reregister", async () => (await said("agents", "list")).includes("draining"));
   expect(await said("agents", "drain", id, "--max-grace", "0.5", "--wait", "60")).toMatch(/drained +0/);
   const status = await scheduler.until("deaf", "TASK_KILLED");
   expect(status.reason).toBe("REASON_AGENT_DRAINING");
@@ -68,13 +67,13 @@ test("a drain outlives the leader and the agent's process, ends every task and s
   await scheduler.until("after", "TASK_RUNNING");
 });
 
-test("a machine that goes down takes its agent along and keeps it away until it is up", async () => {
+test("marking a machine down removes its agent and rejects it until the machine is up", async () => {
   const { hostname, pid } = await agentNow();
   const machine = { hostname, ip: pid.replace(/^.*@/, "").replace(/:\d+$/, "") };
   const unavailability = { start: { nanoseconds: 1_795_388_295_000_000_000 } };
   const windows = [{ machine_ids: [machine], unavailability }];
   expect((await post("/maintenance/schedule", { windows })).status).toBe(200);
-  const offer = await eventually("an offer that says when", () =>
+  const offer = await eventually("an offer with an unavailability", () =>
     scheduler.take(({ unavailability: when }) => when !== undefined),
   );
   expect(offer.unavailability?.start.nanoseconds).toBe(1_795_388_295_000_000_000n);
@@ -82,9 +81,9 @@ test("a machine that goes down takes its agent along and keeps it away until it 
   const status = await scheduler.until("after", "TASK_GONE_BY_OPERATOR");
   expect(status.reason).toBe("REASON_AGENT_REMOVED_BY_OPERATOR");
   const [agent] = cluster.agents;
-  await eventually("the agent to end", () => agent?.pid() === undefined);
+  await eventually("the agent to exit", () => agent?.pid() === undefined);
   agent?.start();
-  await eventually("the agent to end again", () => agent?.pid() === undefined);
+  await eventually("the agent to exit again", () => agent?.pid() === undefined);
   expect(await said("why", "hand")).toContain(`Down for maintenance, with their agents: ${hostname}`);
   expect((await post("/machine/up", [machine])).status).toBe(200);
   agent?.start();

@@ -31,13 +31,13 @@ afterAll(async () => {
 const exec = (words: readonly string[], flags: readonly string[] = []) =>
   tepui(["exec", "--master", cluster.apis.join(), ...flags, "web", ...words]);
 
-test("a command's output and exit code are its own", async () => {
+test("forwards the command's output and exit code", async () => {
   const done = await exec(["sh", "-c", 'echo "$NAME"; echo wrong >&2; exit 7'], ["-e", "NAME=a value"]);
   expect(done).toMatchObject({ code: 7, stdout: "a value\n", stderr: "wrong\n" });
   expect(await exec(["no-such-program"])).toMatchObject({ code: 1, stdout: "" });
 });
 
-test("what is piped in is read to its end", async () => {
+test("forwards all of stdin", async () => {
   const [program = "", ...before] = TEPUI_COMMAND;
   const child = spawn(program, [...before, "exec", "-i", "--master", cluster.apis.join(), "web", "wc", "-c"]);
   let output = "";
@@ -49,7 +49,7 @@ test("what is piped in is read to its end", async () => {
   expect(output.trim()).toBe("3000000");
 });
 
-test("a terminal is one from end to end", async () => {
+test("allocates a terminal and forwards its size and input", async () => {
   const words = [
     "exec",
     "-it",
@@ -67,7 +67,7 @@ test("a terminal is one from end to end", async () => {
   expect(await session.ended).toBe(5);
 });
 
-/** As somebody has it who types it into a terminal of 31 by 97. */
+/** Runs `tepui` in a terminal with 31 rows and 97 columns. */
 function inTerminal(words: readonly string[]) {
   const line = [...TEPUI_COMMAND, ...words].map((word) => `'${word}'`).join(" ");
   const inner = `stty rows 31 cols 97; exec ${line}`;
@@ -83,32 +83,32 @@ function inTerminal(words: readonly string[]) {
   };
 }
 
-test("run -it gives a task a terminal, which attach joins and leaves, also while the agent restarts", async () => {
+test("run -it gives the task a terminal that supports attach and detach and survives an agent restart", async () => {
   const master = ["--master", cluster.apis.join()];
   const script = 'stty size; printf "name: "; while read x; do echo "<$x>"; [ "$x" = end ] && exit 6; done';
   const first = inTerminal(["run", "-it", "--name", "shell", ...master, "--", script]);
   await eventually("the prompt", () => first.shown().includes("name: "));
   expect(first.shown()).toContain("31 97");
   const second = inTerminal(["attach", ...master, "shell"]);
-  await eventually("the line that was there", () => second.shown().includes("name: "));
+  await eventually("the replayed prompt", () => second.shown().includes("name: "));
   second.type("two\r");
-  await eventually("it in both terminals", () =>
+  await eventually("the echo in both terminals", () =>
     [first, second].every(({ shown }) => shown().includes("<two>")),
   );
   second.type("\x10\x11");
   expect(await second.ended).toBe(0);
   const [agent] = cluster.agents;
   await agent?.end("SIGKILL");
-  await eventually("the loss", () => first.shown().includes("lost the connection to the agent"));
+  await eventually("the disconnect message", () => first.shown().includes("lost the connection to the agent"));
   agent?.start();
-  await eventually("its end", async () => {
+  await eventually("the final echo", async () => {
     first.type("end\r");
     return first.shown().includes("<end>");
   });
   expect(await first.ended).toBe(6);
 });
 
-test("files go into a task and out of it, under the names that are given", async () => {
+test("cp copies files to and from a task under the given names", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-cp-"));
   const copy = (from: string, to: string) => tepui(["cp", "--master", cluster.apis.join(), from, to]);
   await mkdir(join(folder, "site/deep"), { recursive: true });
@@ -123,7 +123,7 @@ test("files go into a task and out of it, under the names that are given", async
   await rm(folder, { recursive: true });
 });
 
-test("run -i joins a task of its own with what is piped in, and ends with its command's code", async () => {
+test("run -i forwards stdin to a new task and exits with its exit code", async () => {
   const [program = "", ...before] = TEPUI_COMMAND;
   const words = ["run", "-i", "--master", cluster.apis.join(), "--", "cat; exit 4"];
   const child = spawn(program, [...before, ...words]);
@@ -136,7 +136,7 @@ test("run -i joins a task of its own with what is piped in, and ends with its co
   expect(output).toBe("piped\n");
 });
 
-test("a task that is stopped ends as killed", async () => {
+test("stop kills the task", async () => {
   const stopped = await tepui(["stop", "--master", cluster.apis.join(), "web"]);
   expect(stopped).toMatchObject({ code: 0, stderr: "" });
   expect(await task.ended).toMatchObject({ stderr: expect.stringContaining("TASK_KILLED") });

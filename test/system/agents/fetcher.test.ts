@@ -1,4 +1,5 @@
-// Files that a task needs, from a web server to a real agent: brought, extracted, refused, waited for by an agent that dies.
+// Tests the fetcher with a web server and a real agent: download, extraction, errors, and an agent crash during a
+// fetch.
 import { once } from "node:events";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -42,7 +43,7 @@ const words = (uris: readonly string[], command: string) => [
   command,
 ];
 
-/** The next request for what does not come by itself. */
+/** Waits for the next request for /slow, to which the test must respond. */
 async function slowRequest(): Promise<ServerResponse> {
   for (;;) {
     const [request, response] = await once(server, "request");
@@ -50,7 +51,7 @@ async function slowRequest(): Promise<ServerResponse> {
   }
 }
 
-test("a command finds its files, and a file that cannot be had is named without its password", async () => {
+test("fetches and extracts files, and omits the password from a download error", async () => {
   const [found, lost] = await Promise.all([
     tepui(words([`http://${base}/tool.tgz`, "/etc/hostname"], "bin/tool && test -s hostname")),
     tepui(words([`http://me:secret@${base}/lost`], "true")),
@@ -63,7 +64,7 @@ test("a command finds its files, and a file that cannot be had is named without 
   expect(lost.stderr).not.toContain("secret");
 });
 
-test("an agent that is killed while it fetches begins again, and the task runs; one killed by its owner does not", async () => {
+test("retries a fetch after an agent crash, and aborts it when the task is killed", async () => {
   const agent = present(cluster.agents[0], "an agent");
   const first = slowRequest();
   const run = startTepui(words([`http://${base}/slow`], "cat slow"));

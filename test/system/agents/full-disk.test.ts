@@ -1,4 +1,4 @@
-// A task fills the disk of its agent and ends well: so do the others there, each with its own exit code, and the agent goes on.
+// A task fills its agent's disk. Every task must still report its own exit code, and the agent must keep running.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -12,7 +12,7 @@ import { sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 const run = promisify(execFile);
 
-test.each(["process", "containerd"] as const)("a full disk, %s runtime", async (kind) => {
+test.each(["process", "containerd"] as const)("survives a full disk with the %s runtime", async (kind) => {
   const directory = await mkdtemp(join(tmpdir(), "tepui-full-"));
   const disk = join(directory, "cluster", "a1");
   await mkdir(disk, { recursive: true });

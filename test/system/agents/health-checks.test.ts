@@ -1,4 +1,4 @@
-// Health checks of real tasks: a server that is a process, and a container.
+// Tests health checks of real tasks, both processes and containers.
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -34,11 +34,11 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** What was told of the health, in order. */
+/** Returns the task's reported states and health, in order. */
 const health = (id: string) =>
   (scheduler.statuses.get(id) ?? []).map(({ state, healthy }) => [state, healthy]);
 
-test("a server that turns unhealthy is killed after three failures", async () => {
+test("kills a task after three consecutive failed health checks", async () => {
   const port = await freePort();
   const server = `let n = 0;
     require("http").createServer((_, answer) => {
@@ -60,7 +60,7 @@ test("a server that turns unhealthy is killed after three failures", async () =>
   });
 });
 
-test("a container that needs its time becomes healthy in its grace period", async () => {
+test("ignores failed health checks during the grace period", async () => {
   const command = "echo x >>tries; echo not for the task; test $(wc -l <tries) -ge 4";
   const healthCheck = { command, ...often, gracePeriodSeconds: 600, failures: 1 };
   const image = runtime.image === null ? {} : { image: runtime.image };
@@ -73,7 +73,7 @@ test("a container that needs its time becomes healthy in its grace period", asyn
   ]);
 });
 
-test("a server without a way out of its network is asked from within", async () => {
+test("probes a container without a network from inside its network namespace", async () => {
   const healthCheck = { http: { port: 80, path: "/index.html" }, ...often };
   const command = "echo well >index.html; exec httpd -f -p 127.0.0.1:80";
   const image = runtime.image === null ? {} : { image: runtime.image };

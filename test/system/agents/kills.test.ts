@@ -1,4 +1,5 @@
-// The agent is killed with SIGKILL at many moments of launching and ending: nothing is lost, doubled or left behind.
+// Kills the agent with SIGKILL at various points in a task's lifecycle. No task may be lost or duplicated, and nothing
+// may leak.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,10 +12,10 @@ import { HandScheduler } from "../../support/hand-scheduler.ts";
 import { cgroupFolders, leftovers } from "../../support/leftovers.ts";
 import { readInAllRuns } from "../../support/sandboxes.ts";
 
-/** From the launch to the death of the agent. Milliseconds. */
+/** Delays from the launch to the kill, in milliseconds. */
 const MOMENTS = [0, 40, 110, 200, 320];
 
-test.each(["process", "containerd"] as const)("killed at many moments, %s runtime", async (kind) => {
+test.each(["process", "containerd"] as const)("recovers from SIGKILL at any point with the %s runtime", async (kind) => {
   const directory = await mkdtemp(join(tmpdir(), "tepui-kills-"));
   const runtime = await chooseRuntime(kind, directory);
   const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
@@ -35,7 +36,7 @@ test.each(["process", "containerd"] as const)("killed at many moments, %s runtim
 
   for (const moment of MOMENTS) {
     const id = `t${moment}`;
-    const end = await eventually(`the end of ${id}`, () => scheduler.statuses.get(id)?.find(hasEnded));
+    const end = await eventually(`${id} to terminate`, () => scheduler.statuses.get(id)?.find(hasEnded));
     const runs = (await readInAllRuns(cluster, id, "runs")).join("");
     expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(moment % 100)]);
   }
@@ -43,7 +44,7 @@ test.each(["process", "containerd"] as const)("killed at many moments, %s runtim
   const folder = join(cluster.dataDirectory, agent.name);
   let left: readonly string[] = [];
   await eventually(
-    "nothing to be left",
+    "cleanup to finish",
     async () => {
       left = await leftovers(folder, address);
       return left.length === 0;
@@ -53,7 +54,7 @@ test.each(["process", "containerd"] as const)("killed at many moments, %s runtim
   );
   await scheduler.stop();
   await cluster.destroy();
-  // The agent has left the cluster for good.
+  // The agent has unregistered.
   expect(await cgroupFolders(join(folder, "runtime", kind))).toEqual([]);
   await runtime.close();
   await rm(directory, { recursive: true, force: true });

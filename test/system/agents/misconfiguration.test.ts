@@ -1,5 +1,5 @@
-// An agent is started again with a slip in its flags, or in a copy of its folder, while a task runs: it says what is wrong
-// and ends, the task notices nothing, and put right it goes on as the same agent.
+// Starts an agent with wrong flags, or on a copy of its work directory, while a task runs. The agent must exit with an
+// explanation and leave the task running.
 import { spawn } from "node:child_process";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import {
 } from "../../support/cluster.ts";
 import { HandScheduler } from "../../support/hand-scheduler.ts";
 
-describe("an agent under whose task the flags have changed", () => {
+describe("a misconfigured agent with a running task", () => {
   let cluster: TestCluster;
   let scheduler: HandScheduler;
 
@@ -37,11 +37,11 @@ describe("an agent under whose task the flags have changed", () => {
     await cluster.destroy();
   });
 
-  test("ends with a reason, and goes on when they are right", async () => {
+  test("exits with an explanation, and recovers once the flags are corrected", async () => {
     const before = await agentIds(cluster);
     const pid = present(
       scheduler.statuses.get("big")?.at(-1)?.container_status?.executor_pid,
-      "the status names the process",
+      "the executor pid in the status",
     );
     const copy = join(cluster.dataDirectory, "copy");
     const own = join(cluster.dataDirectory, "a1");
@@ -65,7 +65,7 @@ describe("an agent under whose task the flags have changed", () => {
     expect(scheduler.states("big")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"]);
   });
 
-  test("is not disturbed by an agent in a copy of its folder on another machine", async () => {
+  test("is unaffected by an agent that uses a copy of its work directory on another machine", async () => {
     await scheduler.launch({ id: "healthy", cpus: 1, mem: 32, command: "exec sleep 600" });
     await scheduler.until("healthy", "TASK_RUNNING");
     const [first = ""] = await agentIds(cluster);
@@ -108,7 +108,7 @@ describe("an agent under whose task the flags have changed", () => {
   }
 });
 
-/** Nothing that the folder's tasks were launched as runs there. */
+/** Rewrites the launch records as if they came from another machine, so that none of their processes is found. */
 async function asOfAnotherMachine(folder: string): Promise<void> {
   const books = join(folder, "runtime", "process");
   const files = await readdir(books, { recursive: true });

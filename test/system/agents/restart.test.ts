@@ -1,4 +1,4 @@
-// The agent process dies and comes back: its tasks do not notice, and no status of theirs is lost or doubled.
+// Kills and restarts the agent. Its tasks must keep running, and no status update may be lost or duplicated.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,10 +10,10 @@ import { eventually, getJson, startTestCluster, type TestCluster } from "../../s
 import { HandScheduler } from "../../support/hand-scheduler.ts";
 import { readInAllRuns, sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
-/** Runs until the test says so, then ends with the code that the test wrote. */
+/** Runs until the test writes an exit code to the file `go`. */
 const UNTIL_TOLD = "touch ready; while [ ! -e go ]; do sleep 0.05; done; touch going; exit $(cat go)";
 
-describe.each(["process", "containerd"] as const)("agent of the %s runtime, killed with SIGKILL", (kind) => {
+describe.each(["process", "containerd"] as const)("an agent with the %s runtime that is killed with SIGKILL", (kind) => {
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
@@ -35,7 +35,7 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     await rm(directory, { recursive: true, force: true });
   });
 
-  test("tasks go on; one that ends meanwhile is reported with its exit code", async () => {
+  test("keeps tasks running, and reports the exit codes of tasks that exited while it was down", async () => {
     const before = await agentIds(cluster);
     const ids = ["stays", "fails", "finishes"];
     const running = await Promise.all(ids.map(start));
@@ -44,7 +44,7 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     await agent().end("SIGKILL");
     await tell("fails", 7);
     await tell("finishes", 0);
-    for (const status of running.slice(1)) await eventually("the task to be over", () => isGone(status));
+    for (const status of running.slice(1)) await eventually("the task to exit", () => isGone(status));
     expect(await identity(running[0])).toBe(born[0]);
     agent().start();
 
@@ -59,7 +59,7 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     expect(scheduler.errors).toEqual([]);
   });
 
-  test("a status that was not acknowledged comes again, the same, and then no more", async () => {
+  test("resends an unacknowledged status update with the same UUID until it is acknowledged", async () => {
     let release: () => void = () => undefined;
     const held = new Promise<void>((resolve) => {
       release = resolve;
@@ -71,7 +71,7 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     await scheduler.until("held", "TASK_FINISHED");
     await agent().end("SIGKILL");
     agent().start();
-    const twice = await eventually("the status to come again", () => {
+    const twice = await eventually("the status update to be resent", () => {
       const ends = (scheduler.statuses.get("held") ?? []).filter(isEnd);
       return ends.length >= 2 && ends;
     });
@@ -82,7 +82,7 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     );
   });
 
-  test("killed again and again while tasks are launched: each ends once, with its own code", async () => {
+  test("runs each task at most once and reports its exit code across repeated kills", async () => {
     const codes = [0, 1, 2, 3, 4, 5];
     for (const code of codes) {
       const id = `again-${code}`;
@@ -94,9 +94,9 @@ describe.each(["process", "containerd"] as const)("agent of the %s runtime, kill
     }
     for (const code of codes) {
       const id = `again-${code}`;
-      const end = await eventually(`the end of ${id}`, () => scheduler.statuses.get(id)?.find(hasEnded));
+      const end = await eventually(`${id} to terminate`, () => scheduler.statuses.get(id)?.find(hasEnded));
       const runs = (await readInAllRuns(cluster, id, "runs")).join("");
-      // An agent that was killed before it had written the task down has never run it.
+      // If the agent was killed before it checkpointed the task, the task never ran.
       expect(runs, end.state).toBe(end.state === "TASK_DROPPED" ? "" : "ran\n");
       if (end.state !== "TASK_DROPPED") expect(end.message).toBe(`Command exited with status ${code}`);
     }
@@ -125,7 +125,7 @@ interface FrameworkView {
 
 async function frameworkOf(cluster: TestCluster): Promise<FrameworkView> {
   const state = await getJson(`http://${cluster.apis[0]}/state`);
-  return present((state as { frameworks: FrameworkView[] }).frameworks[0], "the framework is there");
+  return present((state as { frameworks: FrameworkView[] }).frameworks[0], "the framework");
 }
 
 async function agentIds(cluster: TestCluster): Promise<readonly string[]> {
@@ -134,10 +134,10 @@ async function agentIds(cluster: TestCluster): Promise<readonly string[]> {
 }
 
 function pidOf(status: TaskStatus | undefined): number {
-  return present(status?.container_status?.executor_pid, "the status names the process");
+  return present(status?.container_status?.executor_pid, "the executor pid in the status");
 }
 
-/** Process id and start time: no other process has both. */
+/** Returns the pid and start time, which together identify a process. */
 async function identity(status: TaskStatus | undefined): Promise<string> {
   const pid = pidOf(status);
   const stat = await readFile(`/proc/${pid}/stat`, "utf8");
