@@ -1,5 +1,5 @@
 #!/bin/bash
-# Makes an image for executors out of this machine's own Java, Python and programs, with a Spark at /opt/spark: nothing is fetched.
+# Builds an executor image from this machine's Java, Python and tools, with Spark at /opt/spark. Downloads nothing.
 # Usage: image.sh ARCHIVE SPARK_HOME
 set -euo pipefail
 archive=$1 spark=$2
@@ -9,7 +9,7 @@ root=$work/root blobs=$work/oci/blobs/sha256
 mkdir -p "$root"/{dev,etc,opt/spark,proc,sys,tmp,usr/bin} "$blobs"
 ln -s usr/bin "$root/bin"
 
-# Copies files under their own paths; of links what they lead to.
+# Copies files to the same paths in the image, following symlinks.
 take() { tar -chP --exclude={jmods,src.zip,site-packages,test,__pycache__,man} "$@" | tar -xP --transform="s,^,$root," --skip-old-files; }
 java=$(dirname "$(dirname "$(readlink -f "$(type -P java)")")")
 take "$java" $(type -P bash cat dirname env head ls mkdir ps readlink rm sed sh uname)
@@ -20,7 +20,7 @@ ln -s "$java/bin/java" "$root/usr/bin/java"
 ln -s "$(python3 -c 'import sys; print(sys.base_prefix)')/bin/python3" "$root/usr/bin/python3"
 cp -r "$spark"/{bin,jars,python} "$root/opt/spark"
 
-# Moves a file into the archive. Prints how others refer to it.
+# Moves a file into the archive. Prints its descriptor.
 blob() {
   local sum size
   sum=$(sha256sum "$1" | cut -d' ' -f1) size=$(stat -c %s "$1")

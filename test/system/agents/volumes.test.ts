@@ -1,5 +1,5 @@
-// Persistent volumes on a real cluster: what one task writes the next one reads, through the death of the agent and of the
-// leading master, until the volume is destroyed; on the agent's own disk, on a PATH disk and on a whole one (MOUNT).
+// Tests persistent volumes on root, PATH and MOUNT disks. Data must survive tasks, an agent restart and a leader
+// failover until the volume is destroyed.
 import { execFile } from "node:child_process";
 import { access, chmod, mkdir, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -26,11 +26,11 @@ type Source = NonNullable<NonNullable<Resource["disk"]>["source"]>;
 const run = promisify(execFile);
 const ROLE = "eng/db";
 const VOLUME_MB = 32;
-/** The agent's own disk and the PATH disk. */
+/** The size of the root disk and of the PATH disk. */
 const DISK_MB = 5 * VOLUME_MB;
 const NOBODY = 65534;
 
-describe.each(["process", "containerd"] as const)("volumes of an agent of the %s runtime", (kind) => {
+describe.each(["process", "containerd"] as const)("persistent volumes with the %s runtime", (kind) => {
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
@@ -39,7 +39,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), "tepui-volumes-"));
-    // Tasks of other users are to reach what is theirs.
+    // Tasks of other users must be able to reach their volumes.
     await chmod(directory, 0o755);
     const whole = join(directory, "whole");
     await mkdir(whole);
@@ -98,7 +98,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     return { ...info, resources: [...(info.resources ?? []), ...volumes] };
   }
 
-  /** In the next offer of all that the agent has, after these operations; what it wrote when it has ended well. */
+  /** Waits for an offer of the whole agent, applies the `before` operations, runs the task and returns its stdout. */
   async function runTask(
     id: string,
     command: string,
@@ -110,7 +110,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
       const offer = await scheduler.takeWhole(`an offer for ${taskId}`, isWhole);
       const launch = { task_infos: [task(offer, taskId, command, volumes, user)] };
       await scheduler.framework.accept([offer], [...before, { type: "LAUNCH", launch }], 0);
-      const end = await eventually(`the end of ${taskId}`, () => ended(taskId));
+      const end = await eventually(`${taskId} to terminate`, () => ended(taskId));
       // The offer was being rescinded.
       if (end.reason === "REASON_INVALID_OFFERS") continue;
       expect(end).toMatchObject({ state: "TASK_FINISHED" });
@@ -143,7 +143,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     return join(root, "volumes/roles/eng db", id);
   };
 
-  test("keep what is written through tasks, a killed agent and a killed leader, until they are destroyed", async () => {
+  test("keep their data across tasks, an agent restart and a failover until they are destroyed", async () => {
     const volumes = [
       volume("own", sources.own),
       volume("path", sources.path),
@@ -166,7 +166,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
 
     await destroy(volumes);
     for (const id of ["own", "path"] as const) {
-      await eventually(`${id} to be gone`, async () => !(await exists(folderOf(id, sources[id]))));
+      await eventually(`volume ${id} to be deleted`, async () => !(await exists(folderOf(id, sources[id]))));
     }
     await eventually(
       "the disk to be empty",
@@ -179,7 +179,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     expect(scheduler.errors.map(String).filter((text) => !text.includes("connection"))).toEqual([]);
   });
 
-  test("are for the user of the task", async () => {
+  test("are owned by the task's user", async () => {
     const volumes = [volume("theirs", sources.path)];
     const before = reserveAndCreate(volumes);
     await runTask("as-nobody", "echo data > theirs/file", volumes, { before, user: "nobody" });
@@ -191,7 +191,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     await destroy(volumes);
   });
 
-  test("are used under another path and, in a container, for reading only", async () => {
+  test("can be mounted at another path, and read-only in a container", async () => {
     const volumes = [volume("v", sources.path)];
     const before = reserveAndCreate(volumes);
     await runTask("first", "echo data > v/file", volumes, { before });
@@ -202,7 +202,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     await destroy(volumes);
   });
 
-  test("that were destroyed while the agent was away go when it is back", async () => {
+  test("are deleted when the agent restarts if they were destroyed while it was down", async () => {
     const volumes = [volume("late", sources.path)];
     await runTask("before", "echo data > late/file", volumes, {
       before: reserveAndCreate(volumes),
@@ -212,7 +212,7 @@ describe.each(["process", "containerd"] as const)("volumes of an agent of the %s
     await destroy(volumes);
     expect(await readFile(join(folderOf("late", sources.path), "file"), "utf8")).toBe("data\n");
     agent.start();
-    await eventually("it to be gone", async () => !(await exists(folderOf("late", sources.path))));
+    await eventually("the volume to be deleted", async () => !(await exists(folderOf("late", sources.path))));
   });
 });
 
@@ -220,7 +220,7 @@ function scalar(name: string, value: number): Resource {
   return { name, type: "SCALAR", scalar: { value } };
 }
 
-/** All that is free: whatever the other tasks had has come back. */
+/** Returns whether the offer has all of the agent's disk, including what earlier tasks used. */
 function isWhole(offer: Offer): boolean {
   const parts = (offer.resources ?? []).filter(({ name }) => name === "disk");
   return parts.reduce((sum, { scalar: amount }) => sum + (amount?.value ?? 0), 0) >= 2 * DISK_MB + VOLUME_MB;

@@ -1,4 +1,5 @@
-// Clusters that are reached by IPv6 and by a name: every way from one process to another, and what people are shown.
+// Tests clusters that use an IPv6 address or a hostname: all connections between processes, and the addresses given to
+// users.
 import { afterEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -9,7 +10,7 @@ let cluster: TestCluster | null = null;
 
 afterEach(() => cluster?.destroy());
 
-/** An executor: it subscribes at the address that its agent gives it, and its task has finished. */
+/** A minimal executor that subscribes at the agent's advertised endpoint and reports its task as finished. */
 const EXECUTOR = `
 const { MESOS_AGENT_ENDPOINT: agent, MESOS_EXECUTOR_ID: executor, MESOS_FRAMEWORK_ID: framework } = process.env;
 const ids = { executor_id: { value: executor }, framework_id: { value: framework } };
@@ -31,13 +32,13 @@ test.each([
   ["::1", 2],
   ["localhost", 1],
 ])(
-  "a cluster at %s runs tasks and executors, and shows addresses that can be used",
+  "a cluster at %s runs tasks and executors and advertises usable addresses",
   async (host, masters) => {
     cluster = await startTestCluster({ host, masters, agents: 1 });
     await cluster.ready();
     const { apis, agents } = cluster;
     const agent = agents[0]?.api ?? "";
-    // One that does not lead redirects.
+    // A follower redirects to the leader.
     for (const api of apis) {
       const variant = ` HTTP://${api.toUpperCase()}/ `;
       const run = await tepui([

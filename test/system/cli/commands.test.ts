@@ -1,4 +1,4 @@
-// The `tepui` command as a person uses it: real processes, their output and their exit codes.
+// Tests the output and exit codes of the `tepui` CLI with real processes.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe("help and usage", () => {
-  test("--help names every command; each command documents its settings with defaults and variables", async () => {
+  test("--help lists every command, and each command documents its flags with defaults and environment variables", async () => {
     const help = await tepui(["--help"]);
     expect(help).toMatchObject({ code: 0, stderr: "" });
     for (const command of COMMANDS) expect(help.stdout).toMatch(new RegExp(`^  ${command}\\b`, "m"));
@@ -61,14 +61,14 @@ describe("help and usage", () => {
     [["up", "--masters", "0"], "It must be a whole number from 1 to 9."],
     [["up", "--runtime", "vm"], "Allowed choices are auto, containerd, process."],
     [["run", "--cpus", "0.0001", "--", "true"], "greater than 0 with at most three decimals"],
-  ])("%j ends with 2 and says what is wrong and where to look", async (words, advice) => {
+  ])("%j exits with 2, explains the error and points to --help", async (words, advice) => {
     const { code, stderr } = await tepui(words);
     expect(stderr).toContain(advice);
     expect(stderr).toContain("--help");
     expect(code).toBe(2);
   });
 
-  test("without a cluster: what was tried, and what to do", async () => {
+  test("names the address and suggests a fix when there is no cluster", async () => {
     const { code, stderr } = await tepui(["state", "--master", "127.0.0.1:9"]);
     expect(code).toBe(1);
     expect(stderr).toContain("127.0.0.1:9");
@@ -79,7 +79,7 @@ describe("help and usage", () => {
   });
 });
 
-test("a master that cannot start ends, also where a channel to its starter would keep it alive", async () => {
+test("a master that fails to start exits even with an open IPC channel to its parent", async () => {
   await writeFile(join(folder, "file"), "");
   const [program = "", ...before] = TEPUI_COMMAND;
   const words = [...before, "master", "--data-dir", join(folder, "file")];
@@ -102,7 +102,7 @@ describe("with a cluster", () => {
 
   const run = (...words: string[]) => tepui(["run", ...master, "--name", "job", "--", ...words]);
 
-  test("run streams a task's output and tells its states", async () => {
+  test("run streams a task's output and reports its states", async () => {
     const words = ["run", ...master, "--name", "slow", "--", "echo one; echo two >&2; sleep 2; echo three"];
     const slow = startTepui(words);
     const firstLines = () => slow.stdout() === "one\n" && slow.stderr().includes("two\n");
@@ -114,7 +114,7 @@ describe("with a cluster", () => {
     expect(stderr).toContain("TASK_FINISHED");
   });
 
-  test("run ends with the task's exit code, or 128 and its signal", async () => {
+  test("run exits with the task's exit code, or 128 plus its signal", async () => {
     const [three, argv, killed] = await Promise.all([
       run("echo last words >&2; exit 3"),
       run("/bin/sh", "-c", 'echo "$1 $2"', "sh", "a b", "$HOME"),
@@ -126,7 +126,7 @@ describe("with a cluster", () => {
     expect(killed.code).toBe(128 + 15);
   });
 
-  test("run copies every line once and ends, whenever the task does", async () => {
+  test("run prints every line once, regardless of when the task exits", async () => {
     const ends = [0.1, 0.2, 0.3, 0.4].map((seconds) => run(`echo a; sleep ${seconds}; echo b`));
     for (const { code, stdout } of await Promise.all(ends))
       expect({ code, stdout }).toEqual({ code: 0, stdout: "a\nb\n" });
@@ -176,7 +176,7 @@ describe("with a cluster", () => {
     expect(state.state.get_state.get_tasks.tasks).toMatchObject([{ name: "shown", state: "TASK_RUNNING" }]);
   });
 
-  test("flags win over variables, variables over the config file", async () => {
+  test("flags override environment variables, which override the config file", async () => {
     const nobody = "127.0.0.1:9";
     const right = cluster.apis[0] ?? nobody;
     const config = join(folder, "config.json");
@@ -222,7 +222,7 @@ describe("with a cluster", () => {
 });
 
 describe("up", () => {
-  test("--once runs the example through the death of the leader and ends with 0", async () => {
+  test("--once runs the example across a leader failover and exits with 0", async () => {
     const port = await freePorts();
     const words = [
       "up",
@@ -282,12 +282,12 @@ describe("up", () => {
     },
   );
 
-  test("members whose starter is killed end, and so do their tasks", async () => {
+  test("all processes and tasks exit when `tepui up` is killed", async () => {
     const directory = join(folder, "orphaned");
     const words = ["--masters", "1", "--agents", "1", "--runtime", "process", "--example", "pi"];
     const up = startTepui(["up", ...words, "--port", String(await freePorts()), "--data-dir", directory]);
-    await eventually("some tasks to be done", () => /\d+\/40/.test(up.stdout()));
+    await eventually("some tasks to finish", () => /\d+\/40/.test(up.stdout()));
     up.child.kill("SIGKILL");
-    await eventually("all processes to be gone", async () => (await processesOf(directory)).length === 0);
+    await eventually("all processes to exit", async () => (await processesOf(directory)).length === 0);
   });
 });

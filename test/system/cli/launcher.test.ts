@@ -1,4 +1,4 @@
-// How `tepui` starts: one process, with a master's flags in front of it, that gets every signal itself.
+// Tests the launcher: `tepui` runs as a single process, with the right Node flags, and receives signals directly.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
@@ -17,7 +17,7 @@ const MASTERS_FLAGS = [
   "--external-memory-accounted-in-global-limit",
 ];
 
-/** One that the system gives, and that is free again. */
+/** Returns an ephemeral port that is currently free. */
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -27,7 +27,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** The words of a master's process as the system shows them; SIGUSR1 and then SIGTERM are sent to the process that we started. */
+/** Starts a master, reads its command line from /proc, then sends it SIGUSR1 and SIGTERM. */
 async function master(program: readonly string[], env: NodeJS.ProcessEnv = {}) {
   const folder = await mkdtemp(join(tmpdir(), "tepui-launch-"));
   const member = `m1=127.0.0.1:${await freePort()},127.0.0.1:${await freePort()}`;
@@ -52,7 +52,7 @@ async function master(program: readonly string[], env: NodeJS.ProcessEnv = {}) {
   return { words: shown.split("\0"), code, other };
 }
 
-test("a master is the process that was started, with its flags, and no signal opens a debugger", async () => {
+test("a master runs in the launched process with its Node flags, and SIGUSR1 does not start the debugger", async () => {
   for (const program of [[launcher], [process.execPath, join(root, "src/cli/main.ts")]]) {
     const { words, code, other } = await master(program);
     expect(words).toEqual(expect.arrayContaining([...MASTERS_FLAGS, "--max-semi-space-size=8"]));
@@ -61,7 +61,7 @@ test("a master is the process that was started, with its flags, and no signal op
   }
 }, 60_000);
 
-test("flags of the user win", async () => {
+test("the user's Node flags take precedence", async () => {
   const { words } = await master([launcher], {
     TEPUI_NODE_FLAGS: "--memory-reducer --max-old-space-size=3000",
     NODE_OPTIONS: "--max-semi-space-size=16",
@@ -71,7 +71,7 @@ test("flags of the user win", async () => {
   expect(words).not.toContain("--max-semi-space-size=8");
 }, 60_000);
 
-test("SIGUSR1 in the first moments of an agent ends it, and is never Node's", async () => {
+test("SIGUSR1 during agent startup never starts the debugger", async () => {
   for (const waitMs of [0, 30, 60, 90, 120, 200]) {
     const agent = startTepui(["agent", "--master", "127.0.0.1:9", "--work-dir", "/dev/null/none"]);
     setTimeout(() => agent.child.kill("SIGUSR1"), waitMs);
@@ -80,7 +80,7 @@ test("SIGUSR1 in the first moments of an agent ends it, and is never Node's", as
   }
 }, 60_000);
 
-test("exit codes and words with blanks pass unchanged", async () => {
+test("preserves exit codes and arguments that contain spaces", async () => {
   expect(await tepui(["state", "--master", "127.0.0.1:9"])).toMatchObject({ code: 1 });
   const { code, stderr } = await tepui(["no such *"]);
   expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining("'no such *'") });

@@ -1,4 +1,4 @@
-// `tepui roles`, `quota` and `weights` on a real cluster, asked of any of its masters.
+// Tests `tepui roles`, `quota` and `weights` against a follower of a real cluster.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { HandScheduler } from "../../support/hand-scheduler.ts";
@@ -25,7 +25,7 @@ async function said(...words: string[]): Promise<string> {
   return stdout.trim();
 }
 
-test("quotas are set, listed, refused with what to do, and removed", async () => {
+test("sets, lists and removes quotas, and explains rejections", async () => {
   expect(await said("quota", "list")).toContain("No role has a quota");
   const listed = await said("quota", "set", "web", "--guarantee", "cpus:2", "--limit", "cpus:3;mem:512");
   expect(listed.split("\n")).toEqual([
@@ -46,7 +46,7 @@ test("quotas are set, listed, refused with what to do, and removed", async () =>
   expect((await say("quota", "set", "web")).stderr).toContain("--guarantee or --limit");
 });
 
-test("weights are set and listed, and roles show them with what they hold", async () => {
+test("sets and lists weights, and roles shows them with the allocations", async () => {
   expect(await said("weights", "list")).toContain("All roles have the default weight of 1");
   const listed = await said("weights", "set", "web=2", "eng/ads=0.5");
   expect(listed.split("\n").slice(1)).toEqual(["eng/ads  0.5", "web      2"]);
@@ -61,11 +61,11 @@ test("weights are set and listed, and roles show them with what they hold", asyn
   await scheduler.stop();
 });
 
-test("a task that fits nowhere says so; names are shown as text; a framework that is torn down is gone", async () => {
+test("explains a task that fits no agent, escapes framework names, and tears down a framework", async () => {
   const scheduler = new HandScheduler(cluster, { name: "odd\u001b[31m\nname\u202e" });
   await scheduler.start();
   const big = startTepui(["run", "--master", follower, "--name", "big", "--cpus", "64", "--", "true"]);
-  await eventually("what it waits for", () =>
+  await eventually("the placement diagnosis", () =>
     big.stderr().includes("no agent has 64 CPUs; the largest has 4"),
   );
   expect(await said("why", "big")).toContain('Framework "run big"');
@@ -81,7 +81,7 @@ test("a task that fits nowhere says so; names are shown as text; a framework tha
   await scheduler.stop().catch(() => undefined);
 });
 
-test("the list of members shows which of them answers", async () => {
+test("members list marks a master that does not respond", async () => {
   const leader = await cluster.leader();
   const other = cluster.masters.find(({ name, api }) => name !== leader.name && api !== follower);
   await other?.end("SIGKILL");
@@ -89,7 +89,7 @@ test("the list of members shows which of them answers", async () => {
   other?.start();
 });
 
-test("help shows examples, and nobody there is an error that says what to do", async () => {
+test("help includes examples, and an unreachable master gives an actionable error", async () => {
   for (const words of [
     ["roles"],
     ["quota", "set"],

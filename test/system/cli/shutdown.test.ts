@@ -1,4 +1,4 @@
-// SIGTERM ends every server with code 0, whichever outside service is down or silent.
+// Every server must exit with code 0 on SIGTERM, even if a dependency is down or unresponsive.
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -42,7 +42,10 @@ async function startMaster(port: number, ...flags: string[]): Promise<Running> {
   return master;
 }
 
-/** Accepts connections and never responds. @param path of a Unix socket; a TCP port if left out */
+/**
+ * Accepts connections and never responds.
+ * @param path a Unix socket path; listens on a TCP port if omitted
+ */
 async function silentServer(path?: string) {
   const server = createServer((socket) => sockets.push(socket.on("error", () => undefined))).unref();
   await once(path === undefined ? server.listen(0, HOST) : server.listen(path), "listening");
@@ -76,7 +79,7 @@ test("a master whose Redis is down", async () => {
   expect(await terminate(master)).toEqual(ORDERLY);
 });
 
-test("a master whose Redis and OIDC provider are silent, with a slow client", async () => {
+test("a master with an unresponsive Redis and OIDC provider and a slow client", async () => {
   const [port, redis, provider] = [base + 10, await silentServer(), await silentServer()];
   const issuer = `http://${provider.address}`;
   const oidc = ["--oidc-issuer", issuer, "--oidc-client-id", "tepui"];
@@ -167,8 +170,8 @@ test("an agent whose containerd is frozen", async () => {
   }
 });
 
-test("an agent whose DNS server is silent", async () => {
-  // In namespaces of its own. The lookup of the master would outlast the test's timeout.
+test("an agent whose DNS server is unresponsive", async () => {
+  // The agent runs in its own namespaces. Its lookup of the master would outlast the test's timeout.
   const [resolvConf, silentDns] = [join(directory, "resolv.conf"), join(directory, "silent-dns.cjs")];
   await writeFile(resolvConf, `${`nameserver ${HOST}\n`.repeat(3)}options timeout:30 attempts:5\n`);
   await writeFile(

@@ -1,4 +1,4 @@
-// `tepui simulate`: a framework that knows nothing of simulations works there over HTTP, while its leader dies by command.
+// Tests `tepui simulate` with an ordinary framework over HTTP while a command kills the simulated leader.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -7,7 +7,7 @@ import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 import { freePorts } from "../../support/cluster.ts";
 
-test("a job goes on when the simulated leader dies by command", async () => {
+test("a job finishes when a command kills the simulated leader", async () => {
   const [program = "", ...words] = launcherCommand();
   const port = String(await freePorts());
   const flags = ["simulate", "--port", port, "--agents", "2", "--speed", "10"];

@@ -1,4 +1,4 @@
-// Tasks whose images lie in a registry: a real one of this machine, asked by a real agent for a real containerd.
+// Tests image pulls with a local registry, a real agent and containerd.
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,14 +14,14 @@ import { LOGIN, startRegistry, type TestRegistry } from "../../support/registry.
 import { sandboxFile } from "../../support/sandboxes.ts";
 import { tepui } from "../../support/tepui.ts";
 
-/** containerd may have images of earlier runs. */
+/** Unique, because containerd may have cached images from earlier runs. */
 const tag = randomUUID();
 let folder: string;
 let archive: string;
 let runtime: PreparedRuntime;
 let registry: TestRegistry;
 let cluster: TestCluster;
-/** `localhost:port`, for which the agent has a login; it has none for 127.0.0.1. */
+/** `localhost:port`. The agent has credentials for it, but not for 127.0.0.1. */
 let host: string;
 
 beforeAll(async () => {
@@ -35,7 +35,7 @@ beforeAll(async () => {
   const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
   await writeFile(join(folder, "config.json"), JSON.stringify({ auths: { [host]: { auth } } }));
   await mkdir(join(folder, "hosts", "docker.io"), { recursive: true });
-  // Nothing of this test is asked for outside of this machine.
+  // Keeps all registry requests on this machine.
   await writeFile(join(folder, "hosts", "docker.io", "hosts.toml"), `server = "http://${host}"\n`);
   const places = ["--registry-hosts", join(folder, "hosts"), "--docker-config", join(folder, "config.json")];
   cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: [...runtime.agentFlags, ...places] });
@@ -52,7 +52,7 @@ afterAll(async () => {
 const run = (image: string) =>
   tepui(["run", "--master", cluster.apis.join(","), "--image", image, "--", "echo hi from $ARCHITECTURE"]);
 
-test("tepui run --image pulls it for this machine, with the login of config.json and by hosts.toml", async () => {
+test("run --image pulls for this architecture, using the credentials in config.json and the mirror in hosts.toml", async () => {
   await registry.push(archive, "tepui/busybox", tag);
   const runs = await Promise.all([run(`${host}/tepui/busybox:${tag}`), run(`tepui/busybox:${tag}`)]);
   for (const { code, stdout, stderr } of runs) {
@@ -62,14 +62,14 @@ test("tepui run --image pulls it for this machine, with the login of config.json
   }
 });
 
-test("what cannot be pulled fails with the cause", async () => {
+test("a failed pull reports the cause", async () => {
   const { code, stderr } = await run(`${host}/tepui/busybox:none`);
   expect(stderr).toContain(`${host} has no tag "none" of tepui/busybox`);
   expect(code).toBe(1);
   expect((await run(`${registry.address}/tepui/busybox:none`)).stderr).toContain("requires authentication");
 });
 
-test("an image may bring its login, where the agent has none", async () => {
+test("a task can supply its own registry credentials", async () => {
   const scheduler = new HandScheduler(cluster, { name: "logins" });
   await scheduler.start();
   await registry.push(archive, "tepui/secret", tag);
@@ -83,7 +83,7 @@ test("an image may bring its login, where the agent has none", async () => {
   await scheduler.stop();
 });
 
-test("an image that is there is not asked for, unless the task wants that", async () => {
+test("a cached image is not pulled again unless the task forces it", async () => {
   const scheduler = new HandScheduler(cluster, { name: "pulls" });
   await scheduler.start();
   const image = `${host}/tepui/moving:${tag}`;

@@ -1,5 +1,5 @@
-// Makes the network of a container, or takes away all that earlier processes have left; it may be killed meanwhile.
-// Usage: node join.ts <folder> <folder of plugins> <subnet> join <container> | leave
+// Sets up a container's network, or removes all networks left by earlier processes. The test may kill it partway.
+// Usage: node join-network.ts <dir> <plugin dir> <subnet> join <container> | leave
 import { createNetworks } from "../../../src/agents/networks/networks.ts";
 import { parseSubnet } from "../../../src/agents/networks/own-bridge.ts";
 import { asId, type ContainerId } from "../../../src/kernel/ids.ts";

@@ -1,4 +1,4 @@
-// What containers' networks leave on a machine that is a network namespace.
+// Finds leaked container network resources in a network namespace.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "../../netns/commands.ts";
@@ -6,9 +6,11 @@ import { run } from "../../netns/commands.ts";
 const LEASES = "/var/lib/cni/networks";
 
 /**
- * Ends of cables, rules, leased addresses and mounts that belong to containers. What is there for all of them, the bridge and the
- * chains that it needs, is none.
- * @param inside words that run a program there @param prefix of the addresses @param folder that mounts lie in
+ * Returns the veth links, iptables rules, IP leases and mounts that belong to containers. The shared bridge and its
+ * chains are ignored.
+ * @param inside the command prefix that enters the namespace
+ * @param prefix the address prefix
+ * @param dir the directory that contains the mounts
  */
 export async function traces(
   inside: readonly string[],
@@ -28,7 +30,7 @@ export async function traces(
   return [...links, ...rules, ...leases, ...mounts.filter((line) => line.includes(`${folder}/`))];
 }
 
-/** What the plugin remembers of a subnet beyond its containers. */
+/** Removes the IPAM plugin's state for a subnet. */
 export async function removeLeases(prefix: string): Promise<void> {
   for (const name of await readdir(LEASES).catch(() => [])) {
     const last = await readFile(join(LEASES, name, "last_reserved_ip.0"), "utf8").catch(() => "");

@@ -1,5 +1,5 @@
-// Containers with networks of their own, made by CNI's real plugins. Machines are network namespaces, so that nothing outside
-// of them is touched.
+// Tests container networking with the real CNI plugins. Each machine is a network namespace, so the host is not
+// affected.
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,13 +12,13 @@ import { eventually, startTestCluster, type TestCluster } from "../../support/cl
 import { type Running, startTepui } from "../../support/tepui.ts";
 import { removeLeases, traces } from "./network-leftovers.ts";
 
-/** Of this test alone: another one may run on this machine at the same time. */
+/** Derived from the pid, because another test run may share this machine. */
 const PREFIX = `10.210.${process.pid % 250}.`;
 const SUBNET = `${PREFIX}0/24`;
 const PLUGINS = "/usr/lib/cni";
 const SERVE = "busybox nc -ll -p 80 -e /bin/echo hello";
 
-/** A plugin that notes what it is told, passes the result on, and takes the network's file away. */
+/** A CNI plugin that logs its input, passes the previous result through, and deletes the network's config file. */
 const LISTENER = (folder: string) => `#!/bin/sh
 told=$(cat)
 printf '%s\\n' "$told" >>${folder}/heard
@@ -42,7 +42,7 @@ beforeAll(async () => {
   const flags = ["--bridge-subnet", SUBNET, "--network-cni-config-dir", directory, ...plugins];
   cluster = await startTestCluster({
     masters: 1,
-    // Nobody outside is asked.
+    // No external DNS server is queried.
     masterFlags: ["--dns-port", "5353", "--dns-forwarders", "none"],
     inside: lab.inside("machine"),
     agentFlags: [...runtime.agentFlags, ...flags],
@@ -71,7 +71,7 @@ function tepuiRun(...words: readonly string[]): Running {
   return startTepui(["run", "--master", master, ...words], { inside: lab.inside("machine") });
 }
 
-/** What a port answers to a host of the lab; undefined if nobody answers. */
+/** Connects from a lab host and returns the response, or undefined if there is none. */
 async function answer(from: string, address: string, port: number): Promise<string | undefined> {
   const [program = "", ...words] = [...lab.inside(from), "busybox", "nc", "-w", "2", address, String(port)];
   return (await run(program, words).catch(() => "")) || undefined;
@@ -79,13 +79,13 @@ async function answer(from: string, address: string, port: number): Promise<stri
 
 const remains = () => traces(lab.inside("machine"), PREFIX, cluster.dataDirectory);
 
-test("a published port answers another machine, and names are known inside, also after the agent was killed; then nothing is left", async () => {
+test("published ports and DNS work across an agent restart, and are cleaned up afterward", async () => {
   const image = present(runtime.image ?? undefined, "an image");
   const server = tepuiRun("--image", image, "-p", "31080:80", "--", `echo at=$MESOS_CONTAINER_IP; ${SERVE}`);
   const ask = () => answer("other", lab.address("machine"), 31_080);
-  expect(await eventually("an answer", ask)).toBe("hello\n");
-  await eventually("where it is published", () => server.stderr().includes(":31080"));
-  const address = await eventually("its address", () => /at=([\d.]+)/.exec(server.stdout())?.[1]);
+  expect(await eventually("a response", ask)).toBe("hello\n");
+  await eventually("the published port in the output", () => server.stderr().includes(":31080"));
+  const address = await eventually("the container's address", () => /at=([\d.]+)/.exec(server.stdout())?.[1]);
   expect(address.startsWith(PREFIX)).toBe(true);
 
   const agent = present(cluster.agents[0], "an agent");
@@ -93,16 +93,16 @@ test("a published port answers another machine, and names are known inside, also
   agent.start();
   const script = `busybox nc ${address} 80; busybox nslookup -type=a leader.mesos`;
   const client = await tepuiRun("--network", "bridge", "--", script).ended;
-  // The master listens on the loopback of the machine, which is the gateway in there.
+  // The master listens on the machine's loopback address, which DNS maps to the container's gateway.
   expect(client.stdout).toMatch(/hello[\s\S]*Name:\s+leader\.mesos\s+Address: 10\.210\.\d+\.1\n/);
   expect(await ask()).toBe("hello\n");
   expect(await remains()).not.toEqual([]);
   server.child.kill("SIGINT");
   await server.ended;
-  await eventually("all to be gone", async () => (await remains()).length === 0);
+  await eventually("cleanup to finish", async () => (await remains()).length === 0);
 });
 
-test("none has loopback only; a network that is not there is named", async () => {
+test("the none network has only loopback, and an unknown network is reported by name", async () => {
   const image = present(runtime.image ?? undefined, "an image");
   const [none, unknown] = await Promise.all([
     tepuiRun("--image", image, "--network", "none", "--", "ip -o link | wc -l; ip -o link").ended,
@@ -115,13 +115,13 @@ test("none has loopback only; a network that is not there is named", async () =>
   );
 });
 
-test("a network by name: its plugins hear what Mesos' do, and the same at the end, whatever its file says then", async () => {
+test("a named network's plugins get Mesos' arguments, and the same config on DEL even if the file is gone", async () => {
   const image = present(runtime.image ?? undefined, "an image");
   const { stdout } = await tepuiRun("--image", image, "--network", "lab", "--", "ip -o addr; cat /etc/hosts")
     .ended;
   expect(stdout).toContain("eth0    inet 10.211.0.2/24");
   expect(stdout).toMatch(/10\.211\.0\.2 [\w-]+\n/);
-  const heard = await eventually("its end", async () => {
+  const heard = await eventually("the DEL call", async () => {
     const lines = (await readFile(join(directory, "heard"), "utf8")).trim().split("\n");
     return lines.length === 2 && lines.map((line) => JSON.parse(line) as Record<string, unknown>);
   });
@@ -135,10 +135,10 @@ test("a network by name: its plugins hear what Mesos' do, and the same at the en
   expect(heard[1]).toEqual(heard[0]);
   const leases = async () =>
     (await readdir(join(directory, "leases", "lab"))).filter((name) => /^\d/.test(name));
-  await eventually("its address to be free again", async () => (await leases()).length === 0);
+  await eventually("the address to be released", async () => (await leases()).length === 0);
 });
 
-test("an agent that is killed at any call of a plugin has nothing left by the next one", async () => {
+test("the next agent cleans up after a kill during any plugin call", async () => {
   const folder = join(directory, "killed");
   const work = async (plugins: string, ...words: readonly string[]) => {
     const program = join(import.meta.dirname, "join-network.ts");
@@ -166,7 +166,10 @@ test("an agent that is killed at any call of a plugin has nothing left by the ne
   expect(await readdir(join(folder, "networks"))).toEqual([]);
 });
 
-/** CNI's own; one of them kills whoever calls it with the command, the first time, and goes on. */
+/**
+ * Links the real CNI plugins, but wraps one so that it kills its parent on the first call with `command` and then
+ * continues.
+ */
 async function deadlyPlugins(folder: string, fatal: string, command: string): Promise<string> {
   await mkdir(folder, { recursive: true });
   for (const name of await readdir(PLUGINS)) {

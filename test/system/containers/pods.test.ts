@@ -1,4 +1,5 @@
-// Pods on real processes and containers: tasks of their own that share a network, volumes and limits, and end together.
+// Tests pods with real processes and containers. Their tasks share a network, volumes and limits, and terminate
+// together.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +18,7 @@ import { collectStatuses } from "../../support/task-ledger.ts";
 type Container = NonNullable<TaskInfo["container"]>;
 type Volume = NonNullable<Container["volumes"]>[number];
 
-describe.each(["process", "containerd"] as const)("pods of an agent of the %s runtime", (kind) => {
+describe.each(["process", "containerd"] as const)("pods with the %s runtime", (kind) => {
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
@@ -35,9 +36,9 @@ describe.each(["process", "containerd"] as const)("pods of an agent of the %s ru
   });
 
   /**
-   * @param until whose ends are waited for
-   * @param volumes of each task
-   * @returns the last status of each
+   * @param until the tasks that must terminate
+   * @param volumes mounted in every task
+   * @returns each task's last status
    */
   async function runPod(
     commands: Readonly<Record<string, string>>,
@@ -64,7 +65,7 @@ describe.each(["process", "containerd"] as const)("pods of an agent of the %s ru
     });
     await framework.start();
     const last = () => new Map([...statuses].map(([id, all]) => [id, all.at(-1)]));
-    await eventually("the ends that are waited for", () => {
+    await eventually("the tasks to terminate", () => {
       const ended = [...last()].filter(([, status]) => status !== undefined && hasEnded(status));
       const ids = ended.map(([id]) => id);
       return statuses.size === Object.keys(commands).length && until.every((id) => ids.includes(id));
@@ -73,19 +74,19 @@ describe.each(["process", "containerd"] as const)("pods of an agent of the %s ru
     return last();
   }
 
-  test("tasks of a pod reach each other where nobody else does", async () => {
+  test("tasks reach each other over the pod's private loopback", async () => {
     const wget = "busybox wget -q -O - http://127.0.0.1:80/";
     const commands = {
       server: "echo hello > index.html; exec busybox httpd -f -p 127.0.0.1:80",
       client: `until ${wget} > got; do sleep 0.1; done; grep -q hello got`,
     };
-    // Nothing but loopback is there.
+    // The pod has only a loopback interface.
     const states = await runPod(commands, ["client"], { network_infos: [{ name: "none" }] });
     expect(states.get("client")).toMatchObject({ state: "TASK_FINISHED" });
     expect(states.get("server")).toMatchObject({ state: "TASK_RUNNING" });
   });
 
-  test("one that fails takes the others with it", async () => {
+  test("a failed task kills the other tasks", async () => {
     const states = await runPod({ failing: "sleep 0.5; exit 3", other: "exec sleep 1000" }, [
       "failing",
       "other",
@@ -94,7 +95,7 @@ describe.each(["process", "containerd"] as const)("pods of an agent of the %s ru
     expect(states.get("other")).toMatchObject({ state: "TASK_KILLED" });
   });
 
-  test("they find the volumes of their executor", async () => {
+  test("tasks can mount the executor's volumes", async () => {
     await writeFile(join(directory, "settings"), "well\n");
     const of = (path: string) => ({ type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path } }) as const;
     const states = await runPod(
@@ -109,8 +110,8 @@ describe.each(["process", "containerd"] as const)("pods of an agent of the %s ru
     expect(states.get("reader")).toMatchObject({ state: "TASK_FINISHED" });
   });
 
-  test("one may use the memory of the others, and all together no more than the pod has", async () => {
-    // Has 100 MB until somebody has read them.
+  test("tasks share the pod's memory limit", async () => {
+    // Holds 100 MB until the reader consumes it.
     const hold = (reader: string) =>
       `mkfifo f; ${reader} < f > /dev/null & exec dd if=/dev/zero of=f bs=100M count=1`;
     const alone = await runPod({ large: hold("cat"), small: "true" }, ["large", "small"]);

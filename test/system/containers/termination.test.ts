@@ -1,4 +1,5 @@
-// How tasks end that cannot start, take too much or are killed: real containers of containerd, and plain processes.
+// Tests how tasks terminate when they fail to launch, exceed a limit or are killed, with containerd and with plain
+// processes.
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -12,7 +13,7 @@ import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { HandScheduler } from "../../support/hand-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 
-describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (kind) => {
+describe.each(["process", "containerd"] as const)("tasks with the %s runtime", (kind) => {
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
@@ -44,28 +45,28 @@ describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (ki
     return status;
   }
 
-  test("an unknown user is named", async () => {
+  test("an unknown user fails the launch with its name", async () => {
     const status = await failure("unknown-user", { user: "nobody-of-this-name" });
     expect(status.reason).toBe("REASON_CONTAINER_LAUNCH_FAILED");
     expect(status.message).toContain("nobody-of-this-name");
     expect(scheduler.states("unknown-user")).toEqual(["TASK_FAILED"]);
   });
 
-  test("a program that is not there is named", async () => {
+  test("a missing program fails the launch with its name", async () => {
     const status = await failure("no-program", { command: ["no-such-program", "x"] });
     expect(status.reason).toBe("REASON_CONTAINER_LAUNCH_FAILED");
     expect(status.message).toContain("no-such-program");
     expect(scheduler.states("no-program")).toEqual(["TASK_FAILED"]);
   });
 
-  test("a shell command that is not there fails with the shell's exit code", async () => {
+  test("a missing shell command fails with the shell's exit code", async () => {
     const status = await failure("bad-command", { command: "no-such-command" });
     expect(status.message).toBe("Command exited with status 127");
   });
 
-  test("an exit code and a signal are told", async () => {
+  test("the status reports the exit code or signal", async () => {
     expect((await failure("exit-3", { command: "exit 3" })).message).toBe("Command exited with status 3");
-    // The first process of a container cannot kill itself; its code 137 stands for its child's signal, as in shells.
+    // A container's PID 1 cannot kill itself. Exit code 137 represents its child's signal, as in shells.
     const killed = await failure("signal", { command: "sh -c 'kill -KILL $$'; exit $?" });
     expect(killed.message).toBe("Command terminated with signal Killed");
   });
@@ -78,7 +79,7 @@ describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (ki
     expect(scheduler.states("hungry").slice(-2)).toEqual(["TASK_RUNNING", "TASK_FAILED"]);
   });
 
-  test("a kill lets the task end by itself within its grace", async () => {
+  test("a killed task can exit within its grace period", async () => {
     await run("polite", "trap 'exit 0' TERM", graceSeconds(30));
     const asked = performance.now();
     await scheduler.framework.kill("polite");
@@ -88,7 +89,7 @@ describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (ki
     expect(scheduler.states("polite").slice(-2)).toEqual(["TASK_KILLING", "TASK_KILLED"]);
   });
 
-  test("a task that ignores SIGTERM is killed when its grace is over", async () => {
+  test("a task that ignores SIGTERM gets SIGKILL after its grace period", async () => {
     await run("stubborn", "trap '' TERM", graceSeconds(1));
     const asked = performance.now();
     await scheduler.framework.kill("stubborn");
@@ -97,7 +98,7 @@ describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (ki
     expect(status.message).toBe("Command terminated with signal Killed");
   });
 
-  test("the policy of the KILL call counts for more than the task's", async () => {
+  test("the KILL call's kill policy overrides the task's", async () => {
     await run("hurried", "trap '' TERM", graceSeconds(3600));
     await scheduler.framework.kill("hurried", { grace_period: { nanoseconds: 100_000_000n } });
     expect((await scheduler.until("hurried", "TASK_KILLED")).message).toBe(
@@ -114,7 +115,7 @@ describe.each(["process", "containerd"] as const)("tasks of the %s runtime", (ki
   }
 
   if (kind === "containerd") {
-    test("a missing image is named", async () => {
+    test("a missing image fails the launch with its name", async () => {
       const registry = createServer((_request, response) => void response.writeHead(404).end());
       await once(registry.listen(0, "127.0.0.1"), "listening");
       const missing = `127.0.0.1:${(registry.address() as AddressInfo).port}/no-such-image:1`;

@@ -1,6 +1,5 @@
-// A framework of the kind that was written for libmesos, with an executor of its own: squares numbers by one task each, and knows
-// nothing of HTTP or of Tepui. Words: the masters, how many numbers, and the command that runs this program. Prints a line for each
-// result, and "done" at the end.
+// A libmesos-style framework with a custom executor and no dependency on HTTP or Tepui. Each task squares one number.
+// Arguments: the masters, the count of numbers, and the command that runs this program. Prints each result, then "done".
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,12 +31,12 @@ import org.apache.mesos.SchedulerDriver;
 import org.apache.mesos.protobuf.ByteString;
 
 public class Squares implements Scheduler {
-  /** Numbers that no task has, or whose task was lost with a leader, or with an executor on a busy machine. */
+  /** Numbers not yet assigned to a task, or whose task was lost in a failover or with its executor. */
   private final List<Integer> waiting = new ArrayList<>();
   private final Map<String, Integer> running = new HashMap<>();
   private final ExecutorInfo executor;
   private int attempts;
-  /** One number is kept until then, so that there is time to kill the leader. */
+  /** One number is held back until this is set, which leaves time to kill the leader. */
   private boolean hasNewLeader;
 
   Squares(String command) {
@@ -133,7 +132,7 @@ public class Squares implements Scheduler {
   public void executorLost(SchedulerDriver driver, ExecutorID executor, SlaveID agent, int status) {}
 }
 
-/** Squares what a task brings as its data, and reports it the same way. */
+/** Squares the number in a task's data and returns the result in the status update's data. */
 class Squarer implements Executor {
   @Override
   public void launchTask(ExecutorDriver driver, TaskInfo task) {

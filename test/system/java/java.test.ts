@@ -1,5 +1,5 @@
-// The drivers for Java, built and tested by Maven; then a framework that was written for libmesos runs on them unchanged, while the
-// leading master is killed.
+// Builds and tests the Java drivers with Maven, then runs an unmodified libmesos framework on them across a leader
+// failover.
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const NUMBERS = 20;
 const BUILD_MS_MAX = 900_000;
 
 let cluster: TestCluster;
-/** Words of `java` before the program's name. */
+/** The `java` arguments that precede the class name. */
 let program: readonly string[];
 
 beforeAll(async () => {
@@ -41,7 +41,7 @@ test("the framework in docs/guides/java-frameworks.md runs a command", async () 
   expect(stdout).toContain("TASK_FINISHED");
 });
 
-test("a framework on Mesos' Java interface finishes its work though the leader is killed", async () => {
+test("a framework that uses the Mesos Java API finishes across a leader failover", async () => {
   const squares = [...program, "Squares"];
   const words = [`zk://${cluster.apis[0]}/mesos`, String(NUMBERS), `java ${squares.join(" ")}`];
   const env = { ...process.env, TEPUI_MASTER: cluster.apis.join() };

@@ -1,4 +1,4 @@
-// Counts of the cluster's state: a master reaches each, and after a failover refuses one more by the limit's name.
+// Fills the cluster state to each count limit. After a failover, one more item must be rejected with the limit's name.
 import { expect, test } from "vitest";
 import { limitNamed } from "../../../scripts/limits.ts";
 import { asId, asWallMillis } from "../../../src/kernel/ids.ts";
@@ -55,7 +55,7 @@ test("WEIGHTS_MAX", async () => {
   expect(await cluster.resultOf(weigh(limits.WEIGHTS_MAX, 1))).toContain("(WEIGHTS_MAX)");
 });
 
-test("STORE_CHANGES_KEPT_MAX and STORE_CHANGES_KEPT_CHARACTERS_MAX: the oldest changes are forgotten", async () => {
+test("STORE_CHANGES_KEPT_MAX and STORE_CHANGES_KEPT_CHARACTERS_MAX: the oldest changes are discarded", async () => {
   const cluster = await LargeCluster.start();
   await cluster.fill(limits.STORE_CHANGES_KEPT_MAX + 1, (i) => storeChange("s", `${i}`));
   await cluster.failOver();

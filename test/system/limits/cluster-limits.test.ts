@@ -5,7 +5,7 @@ import { checkLimits } from "../../../scripts/check-limits.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { HandScheduler } from "../../support/hand-scheduler.ts";
 
-test("each limit that a client can reach is where the page says", async () => {
+test("every limit that a client can reach matches the documentation", async () => {
   const findings = await checkLimits();
   expect(findings.filter(({ holds }) => !holds)).toEqual([]);
   expect(findings.length).toBeGreaterThan(15);
@@ -18,13 +18,13 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.destroy());
 
-test("one RECONCILE of 50,000 tasks is answered for each", async () => {
+test("a RECONCILE of 50,000 tasks returns a status for each", async () => {
   const scheduler = new HandScheduler(cluster, { name: "many" });
   await scheduler.start();
   const count = 50_000;
   await scheduler.framework.reconcile(Array.from({ length: count }, (_, i) => `t${i}`));
   await eventually(
-    "all answers",
+    "all status updates",
     () => scheduler.statuses.size === count,
     undefined,
     () => `${scheduler.statuses.size}`,

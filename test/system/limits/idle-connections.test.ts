@@ -1,5 +1,5 @@
-// Hundreds of connections that do nothing, stop in the middle or never read take nothing from anybody else, and leave nothing
-// behind. `npm run bench:connections` does the same with ten thousand.
+// Hundreds of idle, stalled or non-reading connections must not affect other clients or leak. `npm run
+// bench:connections` does the same with ten thousand.
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -15,12 +15,12 @@ beforeEach(async () => {
 
 afterEach(() => cluster.destroy());
 
-test("a crowd of connections changes nothing for others, and is gone without a trace", async () => {
+test("many idle connections do not affect other clients and leak no file descriptors", async () => {
   const leader = await cluster.ready();
   const openFiles = async () => (await readdir(`/proc/${leader.pid()}/fd`)).length;
   const before = await openFiles();
   const crowd = await gatherCrowd(leader.api, SIZES);
-  await eventually("all to be connected", async () => (await openFiles()) >= before + 430);
+  await eventually("all connections to be accepted", async () => (await openFiles()) >= before + 430);
 
   const weights = { method: "PUT", body: '[{"role":"busy","weight":2}]' };
   expect((await fetch(`http://${leader.api}/weights`, weights)).status).toBe(200);
@@ -34,6 +34,6 @@ test("a crowd of connections changes nothing for others, and is gone without a t
   expect(String(await once(waited ?? process, "data"))).toContain("200 OK");
 
   await crowd.leave();
-  await eventually("the master to let go of them", async () => (await openFiles()) <= before + 5);
+  await eventually("the master to close the connections", async () => (await openFiles()) <= before + 5);
   expect(await getJson(`http://${leader.api}/weights`)).toEqual([{ role: "busy", weight: 2 }]);
 });

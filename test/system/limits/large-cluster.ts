@@ -48,7 +48,7 @@ export class LargeCluster {
     }
   }
 
-  /** The outcome and the effects of a command as text, in which a refusal names its limit. */
+  /** Returns a command's outcome and effects as text. A rejection includes the limit's name. */
   async resultOf(command: Command): Promise<string> {
     this.takeEffects();
     const outcomes = await this.submit([command]);

@@ -8,7 +8,10 @@ import { LargeCluster } from "./large-cluster.ts";
 const meta = JSON.stringify({ name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] });
 const resources = scalars({ mem: 1 }).map((resource) => ({ ...resource, meta }));
 
-/** A new framework subscribes and gets the only agent. @returns its ACCEPT with so many reservations, and its SUPPRESS */
+/**
+ * Subscribes a new framework and waits for its offer of the only agent.
+ * @returns an ACCEPT with `count` reservations, and a SUPPRESS
+ */
 async function reservations(cluster: LargeCluster, count: number): Promise<readonly [Command, Command]> {
   await cluster.fill(1, () => cluster.subscription());
   await cluster.until(() => cluster.state.offers.size > 0);

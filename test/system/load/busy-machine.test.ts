@@ -1,4 +1,4 @@
-// A machine that is busy with other things is no reason to change the leader or to lose a launch.
+// CPU contention must not cause a leader election or a lost launch.
 import { type ChildProcess, spawn } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
@@ -21,7 +21,7 @@ afterEach(async () => {
   await cluster.destroy();
 });
 
-test("hundreds of tasks at once beside four busy programs: each runs once, and the leader stays", async () => {
+test("runs hundreds of tasks once each and keeps its leader with four CPU-bound processes running", async () => {
   const term = await termOfLeader();
   const framework = new Framework({ masters: cluster.apis, name: "busy" });
   const disconnections: string[] = [];

@@ -1,4 +1,5 @@
-// Dashboards that read the whole cluster without pause do not cost the leader its office: the thread beside it answers them.
+// Dashboards that continuously read the whole cluster state must not cause an election. A read replica thread serves
+// them.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -21,7 +22,7 @@ afterEach(() => {
   return cluster.destroy();
 });
 
-test("a cluster of 5,000 tasks keeps its leader while ten readers ask for everything again and again", async () => {
+test("a cluster with 5,000 tasks keeps its leader while ten clients repeatedly read the full state", async () => {
   const { api, name } = await cluster.ready();
   stage = await setStage(api, { agents: AGENTS, tasksPerAgent: TASKS_PER_AGENT });
   const before = await termOf(api);
@@ -39,12 +40,12 @@ test("a cluster of 5,000 tasks keeps its leader while ten readers ask for everyt
   const { get_state } = JSON.parse(await state("application/json")());
   expect(get_state.get_tasks.tasks.length).toBe(AGENTS * TASKS_PER_AGENT);
   const log = join(cluster.dataDirectory, "logs", `${name}.log`);
-  await eventually("the thread beside the leader to answer", async () => {
+  await eventually("the read replica thread to respond", async () => {
     expect(await ask(`http://${api}/state`)).toBe(byLeader);
     return (await readFile(log, "utf8")).includes("list built");
   });
   const follower = cluster.apis.find((each) => each !== api);
-  await eventually("a master that follows to answer in the leader's place", async () => {
+  await eventually("a follower to serve the read", async () => {
     const request = { ...requestOf({ type: "GET_STATE" }, "application/json"), redirect: "manual" } as const;
     const answer = await fetch(`http://${follower}/api/v1?from=here`, request);
     const text = await answer.text();
@@ -62,7 +63,7 @@ async function ask(url: string, call?: object, accept = "application/json"): Pro
   return answer.text();
 }
 
-/** Until the state is there, as a dashboard whose page is loaded anew. */
+/** Reads the stream until the initial state has arrived, like a dashboard on reload. */
 async function subscribe(url: string): Promise<void> {
   const answer = await fetch(url, requestOf({ type: "SUBSCRIBE" }, "application/json"));
   let text = "";

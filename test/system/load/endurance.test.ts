@@ -1,8 +1,8 @@
-// The run of `npm run endure` in small.
+// A short run of `npm run endure`.
 import { expect, test } from "vitest";
 import { endure } from "../../endurance/endure.ts";
 
-test("a busy cluster keeps every task through dashboards, jobs, jumping clocks, wrong flags and a killed leader", async () => {
+test("a busy cluster loses no task with dashboards, jobs, clock jumps, a misconfigured agent and a killed leader", async () => {
   const report = await endure({
     seconds: 1,
     idleTasks: 1_000,

@@ -58,7 +58,7 @@ framework() {
   until grep -q TASK_RUNNING "$HOME/framework-$1"; do kill -0 $!; sleep 0.1; done
 }
 
-# The agents of `tepui up` share a hostname, so one of them goes by its id.
+# The agents of `tepui up` share a hostname, so one of them is addressed by its id.
 hostname_or_id() {
   if [ -n "$TEPUI_CA" ]; then echo "$1"; else tepui agents list --json | grep -o '[0-9a-f-]*-S0' | head -1; fi
 }

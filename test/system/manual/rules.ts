@@ -1,23 +1,23 @@
-// What the test has to know about single commands of the manual. A command without a rule runs as written, on both clusters, and
-// must exit with 0. On the secured cluster it runs as the operator `kim`, who has a token and no certificate.
+// Special handling for individual commands in the manual. A command without a rule runs as written, on both clusters,
+// and must exit with 0. On the secured cluster it runs as the operator `kim`, who has a token and no certificate.
 
 export type ClusterKind = "up" | "secured";
 
 export interface Rule {
   readonly command: RegExp;
-  /** The rule holds on this cluster only. */
+  /** Applies the rule to this cluster only. */
   readonly on?: ClusterKind;
   /** Why the command is not run. */
   readonly skip?: string;
-  /** Shell code that creates what the example takes for granted. */
+  /** Shell code that creates the example's prerequisites. */
   readonly given?: string;
   /** A value that readers fill in, and the test's value for it. */
   readonly fill?: readonly [RegExp, string];
   /** Extended regular expression that the output must match. */
   readonly prints?: string;
-  /** The command does not exit by itself; it is stopped when its output matches this. */
+  /** For a command that does not exit on its own: stops it when its output matches. */
   readonly until?: string;
-  /** The block is an admin's. */
+  /** Runs the block as an admin. */
   readonly admin?: true;
   /** The block removes a part of the cluster. Such blocks run after all others, in this order. */
   readonly last?: number;

@@ -11,7 +11,7 @@ export const PASSWORD = "kims-secret";
 const EXAMPLE_TIMEOUT_SECONDS = 120;
 
 export interface Reader {
-  /** Where the reader's shell is. It runs a master that is not the leader. */
+  /** The machine with the reader's shell. It runs a follower. */
   readonly machine: Machine;
   readonly user: Environment;
   readonly admin: Environment;
@@ -46,7 +46,7 @@ export function testExamples(kind: ClusterKind, reader: () => Reader): void {
   }
 }
 
-/** Installs what the manual takes to be on the reader's machine and on the agents. */
+/** Installs the files and programs that the manual assumes on the reader's machine and the agents. */
 export async function installPrograms({ home }: Machine, agents: readonly Machine[]): Promise<void> {
   await cp(join(ROOT, "monitoring"), join(home, "global/tepui/monitoring"), { recursive: true });
   for (const agent of agents)

@@ -1,4 +1,4 @@
-// The manual's examples on `tepui up`, with its default ports, on a machine of its own.
+// Runs the manual's examples on `tepui up` with its default ports, on an isolated machine.
 import { afterAll, beforeAll } from "vitest";
 import { present } from "../../../src/kernel/assert.ts";
 import type { Daemon, Machine } from "../../machines/machine.ts";

@@ -1,11 +1,11 @@
-# Each alert of monitoring/alerts.yml fires for what it is meant for, and for nothing less. Run by promtool.
+# Checks that each alert in monitoring/alerts.yml fires only under its intended condition. Run by promtool.
 rule_files:
   - ../../../monitoring/alerts.yml
 
 evaluation_interval: 1m
 
 tests:
-  - name: a cluster in which all is well
+  - name: a healthy cluster
     interval: 1m
     input_series:
       - { series: 'up{job="tepui-masters", instance="m1"}', values: "1x120" }
@@ -37,7 +37,7 @@ tests:
       - { eval_time: 2h, alertname: TepuiExpiresSoon }
       - { eval_time: 2h, alertname: TepuiExpiresNow }
 
-  - name: a cluster in which everything is wrong
+  - name: a cluster with many simultaneous failures
     interval: 1m
     input_series:
       - { series: 'up{job="tepui-masters", instance="m3"}', values: "0x30" }
@@ -75,7 +75,7 @@ tests:
           - { labels: '{alertname="TepuiExpiresSoon"}', value: 2 }
           - { labels: '{alertname="TepuiExpiresNow"}', value: 1 }
 
-  - name: a cluster that misses agents, and whose tasks do not start, through a change of the leader
+  - name: unreachable agents and pending tasks across a leader failover
     interval: 1m
     input_series:
       - { series: 'tepui_master_leading{instance="m1"}', values: "1x18 0x12" }
@@ -91,7 +91,7 @@ tests:
           - { labels: '{alertname="TepuiAgentsUnreachable"}', value: 1 }
           - { labels: '{alertname="TepuiTasksWait"}', value: 1 }
 
-  - name: no master says anything
+  - name: no master reports metrics
     interval: 1m
     input_series: []
     promql_expr_test:

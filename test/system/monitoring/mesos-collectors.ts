@@ -1,7 +1,7 @@
-// Which of Mesos' metrics the programs ask for that watched it: mesos_exporter's collectors and the two collectd-mesos plug-ins
-// name each, Telegraf's input takes all that there is and sorts these into groups.
+// The Mesos metrics that existing monitoring tools read. mesos_exporter and the two collectd-mesos plugins request them
+// by name. Telegraf's input reads all metrics and groups these.
 
-/** With each of the endings. */
+/** Joins the prefix with each space-separated suffix. */
 function each(begin: string, endings: string): readonly string[] {
   return endings.split(" ").map((ending) => begin + ending);
 }

@@ -1,5 +1,5 @@
-// What watches a cluster finds what it reads: a real Prometheus with the rules that the package ships, the dashboard, and the
-// programs that were written for Mesos.
+// Checks the metrics against their consumers: a real Prometheus with the shipped rules, the Grafana dashboard, and
+// tools written for Mesos.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -30,14 +30,14 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-test("exporters and plug-ins for Mesos find each name that they ask for", async () => {
+test("exposes every metric that Mesos exporters and plugins read", async () => {
   const names = async (address: string) =>
     Object.keys((await getJson(`http://${address}/metrics/snapshot?timeout=4secs`)) as object);
   expect(await names(targets.masters)).toEqual(expect.arrayContaining([...READ_OF_MASTERS]));
   expect(await names(targets.agents)).toEqual(expect.arrayContaining([...READ_OF_AGENTS]));
 });
 
-test("what is exposed has no fault for promtool, and is all that dashboard and alerts ask for", async () => {
+test("metrics pass promtool and include everything that the dashboard and alerts query", async () => {
   const exposed = await Promise.all(Object.values(targets).map(metricsOf));
   for (const text of exposed) await promtool(["check", "metrics"], text);
   const known = new Set(exposed.join("\n").match(/(?<=^# TYPE )\w+/gm));
@@ -50,12 +50,12 @@ test("what is exposed has no fault for promtool, and is all that dashboard and a
   expect([...names].filter((name) => !known.has(name) && !known.has(name.replace(parts, "")))).toEqual([]);
 });
 
-test("each alert fires for what it is meant for, and for nothing less", async () => {
+test("each alert fires only under its intended condition", async () => {
   await promtool(["check", "config", join(SHIPPED, "prometheus.yml")]);
   await promtool(["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 
-test("Prometheus has an answer for each panel, and the series that each alert looks at", async () => {
+test("Prometheus has data for every panel and alert", async () => {
   const port = cluster.port + 99;
   const scheduler = new HandScheduler(cluster, { name: "seen", roles: ["seen"] });
   await scheduler.start();
@@ -70,10 +70,10 @@ test("Prometheus has an answer for each panel, and the series that each alert lo
       ...panelQueries(dashboard),
       ...alerts.flatMap(({ name, query }) => seriesOf(query).map((series) => [name, series] as const)),
     ];
-    // Without certificates and tokens nothing here is about to expire.
+    // This cluster has no certificates or tokens, so it has no expiry metrics.
     let empty = asked.filter(([, query]) => !query.includes("tepui_expires_in_seconds"));
     await eventually(
-      "an answer to each query",
+      "a result for each query",
       async () => {
         const counts = await Promise.all(empty.map(([, query]) => countOf(port, query)));
         empty = empty.filter((_, i) => counts[i] === 0);
@@ -97,7 +97,7 @@ interface RuleGroups {
 
 async function startPrometheus(port: number): Promise<ChildProcess> {
   const jobs = { masters: cluster.apis, agents: cluster.agents.map(({ api }) => api) };
-  // Its configuration may be JSON, which is YAML too.
+  // JSON is valid YAML.
   const config = {
     global: { scrape_interval: "1s", scrape_timeout: "1s", evaluation_interval: "1s" },
     rule_files: [join(SHIPPED, "alerts.yml")],
@@ -113,14 +113,14 @@ async function startPrometheus(port: number): Promise<ChildProcess> {
     `--web.listen-address=127.0.0.1:${port}`,
   ];
   const prometheus = spawn("prometheus", words, { stdio: "ignore" });
-  await eventually("Prometheus to have its rules", async () => {
+  await eventually("Prometheus to load its rules", async () => {
     const { groups } = (await getData(port, "rules")) as RuleGroups;
     return groups.length > 0;
   });
   return prometheus;
 }
 
-/** A task that runs and one that has ended, a role with a limit, and a call that is refused. */
+/** Generates metrics: a running task, a finished task, a role with a quota limit, and a rejected call. */
 async function giveItSomething(scheduler: HandScheduler): Promise<void> {
   const { api } = await cluster.ready();
   const limits = { cpus: { value: 3 }, mem: { value: 900 } };
@@ -144,7 +144,7 @@ async function metricsOf(address: string): Promise<string> {
   return (await fetch(`http://${address}/metrics`)).text();
 }
 
-/** @throws Error with what it found */
+/** @throws Error with promtool's findings */
 async function promtool(words: readonly string[], input = ""): Promise<void> {
   const running = promisify(execFile)("promtool", words);
   running.child.stdin?.end(input);
@@ -157,7 +157,7 @@ async function getData(port: number, path: string): Promise<unknown> {
   return data;
 }
 
-/** Series in the answer. */
+/** Returns the number of series in the query's result. */
 async function countOf(port: number, query: string): Promise<number> {
   const { result } = (await getData(port, `query?query=${encodeURIComponent(query)}`)) as {
     readonly result: readonly unknown[];

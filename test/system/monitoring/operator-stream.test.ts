@@ -1,4 +1,4 @@
-// The operators' events from every master: the same as the leader's own, and without a gap when that one dies.
+// Every master must stream the same operator events as the leader, without a gap on failover.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
@@ -12,7 +12,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.destroy());
 
-test("masters that follow tell what the leader tells, and go on when it is killed", async () => {
+test("followers stream the same events as the leader and continue after it is killed", async () => {
   const leader = await cluster.ready();
   const followers = cluster.masters.filter((each) => each !== leader);
   const at = ({ api }: { readonly api: string }, query = "", accept?: string) =>
@@ -25,13 +25,13 @@ test("masters that follow tell what the leader tells, and go on when it is kille
   await runTask("before", [leaders, ...streams], 1);
   expect(typesOf(leaders)).toEqual(expect.arrayContaining(["SUBSCRIBED", "TASK_ADDED", "TASK_UPDATED"]));
   for (const stream of streams) expect(eventsOf(stream)).toEqual(eventsOf(leaders));
-  await eventually("the same in protobuf", () => eventsOf(packedHere).length === eventsOf(leaders).length);
+  await eventually("the same events in protobuf", () => eventsOf(packedHere).length === eventsOf(leaders).length);
   expect(eventsOf(packedHere)).toEqual(eventsOf(packed));
 
   await leader.end("SIGKILL");
   await leaders.untilEnd();
   await runTask("after", streams, 2);
-  // One of them leads now.
+  // One of the followers is now the leader.
   const [one = [], other] = streams.map(eventsOf);
   expect(one).toEqual(other);
   const ends = one.map((text) => JSON.parse(text).task_updated?.status).filter(Boolean);
@@ -40,16 +40,16 @@ test("masters that follow tell what the leader tells, and go on when it is kille
   for (const stream of streams) stream.close();
 });
 
-/** Until all streams have told of the end of so many frameworks. */
+/** Runs a task and waits until every stream has `count` FRAMEWORK_REMOVED events. */
 async function runTask(name: string, streams: readonly RecordStream[], count: number): Promise<void> {
   const { code } = await tepui(["run", "--master", cluster.apis.join(), "--name", name, "--", "true"]);
   expect(code).toBe(0);
   const isTold = (stream: RecordStream) =>
     typesOf(stream).filter((type) => type === "FRAMEWORK_REMOVED").length === count;
-  await eventually(`all to tell of ${name}`, () => streams.every(isTold));
+  await eventually(`all streams to report ${name}`, () => streams.every(isTold));
 }
 
-/** Heartbeats come by each stream's own clock; in protobuf they are two bytes. */
+/** Drops heartbeats, which each stream times separately. In protobuf a heartbeat is two bytes. */
 function eventsOf({ records }: RecordStream): readonly string[] {
   const texts = records.map((record) => record.toString("latin1"));
   return texts.filter((text) => text.length > 2 && text !== '{"type":"HEARTBEAT"}');

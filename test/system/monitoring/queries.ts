@@ -1,4 +1,4 @@
-// What dashboard and alerts ask a Prometheus, as far as there is an answer while all is well.
+// Extracts the Prometheus queries of the dashboard and alerts, in a form that returns data on a healthy cluster.
 
 interface Dashboard {
   readonly panels: readonly {
@@ -7,19 +7,22 @@ interface Dashboard {
   }[];
 }
 
-/** The queries of all panels as Grafana sends them when everything is chosen, each behind its panel's title. */
+/** Returns each panel's title and queries, as Grafana sends them with all variable values selected. */
 export function panelQueries(dashboard: string): readonly (readonly [title: string, query: string])[] {
   const { panels } = JSON.parse(dashboard) as Dashboard;
   return panels.flatMap(({ title, targets = [] }) =>
     targets.map(({ expr }) => {
       const query = expr.replaceAll("$__rate_interval", "1m").replaceAll("$role", ".*");
-      // Most of the time nothing is above it.
+      // Drops the `> 0` filter, which usually matches nothing.
       return [title, query.replace(/ > 0(?=\)?$)/, "")] as const;
     }),
   );
 }
 
-/** The series that an alert looks at: it is silent as long as all is well, and would be for a wrong name, too. */
+/**
+ * Returns the series that an alert reads. They are checked separately, because an alert with a misspelled metric also
+ * stays silent.
+ */
 export function seriesOf(alert: string): readonly string[] {
   return alert.match(/\b(tepui_\w+|up)\b(\{[^}]*\})?/g) ?? [];
 }

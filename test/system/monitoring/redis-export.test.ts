@@ -1,5 +1,5 @@
-// `--export-redis`: what is in the log arrives in the stream, once each and in order, also across the death of the leader
-// and of Redis itself. The Redis is a real one, started here.
+// Tests `--export-redis` with a real Redis. Every event must reach the stream once and in order, even if the leader or
+// Redis is killed.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -40,7 +40,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-test("every event of the log is in the stream once, in order, through the deaths of the leader and of Redis", async () => {
+test("exports every event once and in order across a leader failover and a Redis restart", async () => {
   const framework = new Framework({ masters: cluster.apis, name: "exported", failoverTimeoutSeconds: 60 });
   await framework.start();
   await runTasks(framework, batch("first"));
@@ -62,7 +62,7 @@ test("every event of the log is in the stream once, in order, through the deaths
   const wanted = await idsOfLog();
   const stream = await readStream();
   expect(stream.length).toBeGreaterThan(100);
-  // What was decided while the cluster was being stopped may be in the log alone.
+  // Events committed during shutdown may not have been exported.
   expect(stream.map(({ id, fields }) => `${id} ${fields.get("kind")}`)).toEqual(
     wanted.slice(0, stream.length),
   );
@@ -74,7 +74,7 @@ test("every event of the log is in the stream once, in order, through the deaths
   }
 });
 
-/** `<entry>-<position in it> <kind>` of every event in the logs of the stopped masters. */
+/** Returns `<index>-<position> <kind>` for every event in the stopped masters' logs. */
 async function idsOfLog(): Promise<string[]> {
   const names = ["m1", "m2", "m3"];
   const logs = await Promise.all(names.map((name) => readMember(cluster.dataDirectory, name)));
@@ -92,7 +92,7 @@ interface Exported {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** No persistence but what SAVE writes. */
+/** Persists only on SAVE. */
 function startRedis(port = redisPort): ChildProcess {
   const flags = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
   const files = ["--dir", folder, "--dbfilename", `${port}.rdb`];
@@ -128,12 +128,13 @@ function batch(name: string): TaskRequest[] {
   return [0, 1, 2, 3, 4].map((i) => ({ id: `${name}-${i}`, cpus: 0.5, mem: 32, command: "sleep 0.2" }));
 }
 
-test("what the log forgot while Redis was away is told as a gap, and the export goes on after it", async () => {
+test("reports a gap and continues if the log was compacted while Redis was down", async () => {
   const options = { masters: 1, agents: 1 } as const;
-  // The next one would be the first of another file's.
+  // The next higher port belongs to another test file's range.
   const port = redisPort - 1;
   let own = startRedis(port);
-  // Half an interval is kept before a snapshot: more than a batch writes, so that nothing goes between two looks of the export.
+  // Compaction retains half a snapshot interval. That is more than a batch writes, so no entry is lost between two
+  // polls of the exporter.
   const masterFlags = ["--export-redis", `redis://127.0.0.1:${port}`, "--snapshot-interval", "120"];
   const small = await startTestCluster({ ...options, masterFlags });
   try {

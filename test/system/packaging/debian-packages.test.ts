@@ -1,5 +1,5 @@
-// Neither the tests nor the product may harm the host's packages. The real apt-get runs here, in simulation mode and on a package
-// database of the test's own, in which Docker is installed.
+// Neither the tests nor the product may remove host packages. Runs the real apt-get in simulation mode, on a private
+// package database in which Docker is installed.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

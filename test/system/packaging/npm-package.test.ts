@@ -1,5 +1,5 @@
-// The packages, installed in an empty folder from what `npm pack` makes, the first of them also from a git URL, and used from
-// there, as their users do.
+// Installs the output of `npm pack` in an empty directory and uses it as a user would. The main package is also
+// installed from a git URL.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -23,7 +23,7 @@ function environment(): NodeJS.ProcessEnv {
   return { ...process.env, PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ""}` };
 }
 
-/** What `npm install` takes: of the main package, of the SDK alone, and of what makes a project. */
+/** Packs the main package, the SDK and create-tepui, and returns the tarball paths. */
 async function archives(): Promise<readonly string[]> {
   const packages = [".", "./packages/sdk", "./packages/create-tepui"];
   const words = ["pack", "--silent", "--pack-destination", folder, ...packages];
@@ -34,7 +34,7 @@ async function archives(): Promise<readonly string[]> {
   return names.map((name) => join(folder, name));
 }
 
-/** Of what lies here, committed or not. */
+/** Creates a git repository from the working tree, including uncommitted changes. */
 async function repository(): Promise<string> {
   const made = join(folder, "repository");
   await run("git", ["init", "--quiet", made]);
@@ -53,7 +53,7 @@ async function repository(): Promise<string> {
   return `git+file://${made}`;
 }
 
-/** A project that has nothing but the package. */
+/** Creates a project with only this package installed. */
 async function projectWith(source: string): Promise<string> {
   const user = await mkdtemp(join(folder, "user-"));
   const project = { name: "user", private: true, type: "module" };
@@ -62,7 +62,7 @@ async function projectWith(source: string): Promise<string> {
   return user;
 }
 
-/** With a scheduler and its test. */
+/** Scaffolds a project with a scheduler and its test. */
 async function newProject(): Promise<string> {
   const [tepui = "", sdk = "", creator = ""] = await archives();
   const words = ["exec", "--yes", "--package", creator, "--", "create-tepui", "my-framework"];
@@ -78,8 +78,8 @@ async function install(user: string, ...sources: readonly string[]): Promise<voi
 }
 
 /**
- * Name and content of each file of the installed package, without what its first runs have left, and without the Java drivers,
- * which are in it where somebody has built them.
+ * Returns a hash of each installed file, excluding runtime caches and the Java drivers, which are included only if they
+ * were built.
  */
 async function contentOf(user: string): Promise<ReadonlyMap<string, string>> {
   const installed = join(user, "node_modules", "tepui");
@@ -105,7 +105,7 @@ describe("installed from the packed archive", () => {
     user = await newProject();
   }, 400_000);
 
-  test("the command knows its version, explains itself and runs the main job", async () => {
+  test("the CLI prints its version and help and runs the example job", async () => {
     const { stdout: version } = await inUser("npx", "tepui", "--version");
     expect(version).toMatch(/^\d+\.\d+\.\d+\n$/);
     const { stdout: help } = await inUser("npx", "tepui", "master", "--help");
@@ -116,7 +116,7 @@ describe("installed from the packed archive", () => {
     expect(stdout).toContain("all 40 tasks finished");
   }, 300_000);
 
-  test("a framework author imports the SDK, with its types", async () => {
+  test("the SDK can be imported and has type declarations", async () => {
     const program =
       'import { Framework, runTasks } from "tepui/sdk"; console.log(typeof Framework, typeof runTasks);';
     await writeFile(join(user, "framework.js"), program);
@@ -137,7 +137,7 @@ describe("installed from the packed archive", () => {
     expect(stdout).toMatch(/^ok \d+ - each item runs once, seed 1$/m);
   }, 120_000);
 
-  test("the guide's test finds the bug of its scheduler by the seed, and none in the mended one", async () => {
+  test("the guide's simulation test finds the scheduler's bug, and passes with the fix", async () => {
     const page = await readFile(join(root, "docs", "guides", "testing-a-framework.md"), "utf8");
     const [copies = "", program = "", mended = ""] = [...page.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(
       ([, code = ""]) => code,
@@ -159,12 +159,12 @@ describe("installed from the packed archive", () => {
     expect(await run(copies.replace(old, () => mended))).toContain("\nok 1 ");
   }, 120_000);
 
-  test("a git URL gives the same, file by file", async () => {
+  test("installing from a git URL gives identical files", async () => {
     const byGit = await projectWith(await repository());
     expect(await contentOf(byGit)).toEqual(await contentOf(user));
   }, 400_000);
 
-  test("holds no sources, tests or recordings", async () => {
+  test("contains no sources, tests or recordings", async () => {
     const held = await readdir(join(user, "node_modules", "tepui"));
     expect(held.sort()).toEqual([
       "CHANGELOG.md",

@@ -1,4 +1,4 @@
-// A backup of a running cluster becomes a new one of another size, to which the agents come back with their tasks.
+// Restores a backup of a running cluster as a cluster of a different size. The agents reregister with their tasks.
 import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -62,7 +62,7 @@ test("a running master is exported and restored as a cluster of three", async ()
   back.on("update", ({ task_id, state }) => void states.push(`${task_id.value} ${state}`));
   await back.start();
   await back.reconcile(["long"]);
-  await eventually("the task to be known", () => states.includes("long TASK_RUNNING"));
+  await eventually("the task to be reconciled", () => states.includes("long TASK_RUNNING"));
   const { members: known } = (await getJson(`http://${back.leader()}/tepui/v1/members`)) as {
     members: object[];
   };

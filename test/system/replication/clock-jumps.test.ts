@@ -1,5 +1,4 @@
-// The wall clock of a master is set wrong and corrected again while it works: nothing that lasts ends sooner or later for it,
-// and what people read is the time that the clock says.
+// Shifts a running master's wall clock. Timeouts must not be affected, and reported timestamps must follow the clock.
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -32,13 +31,13 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** The processes look at it again and again. */
+/** The processes poll this file. */
 async function setAhead(ms: number): Promise<void> {
   await writeFile(join(folder, "next"), String(ms));
   await rename(join(folder, "next"), join(folder, "ahead"));
 }
 
-/** Whether it is the master's time, by the date of its answers. */
+/** Returns whether the master's Date header shows this offset. */
 async function isTold(ahead: number): Promise<boolean> {
   const { headers } = await fetch(`http://${cluster.apis[0]}/health`);
   return isNear(Date.parse(headers.get("date") ?? ""), ahead);
@@ -61,7 +60,7 @@ async function frameworkCalled(name: string): Promise<State["frameworks"][number
   return state.frameworks.find((framework) => framework.name === name);
 }
 
-test("a framework that is away keeps its tasks while the clock is set two hours ahead and then back", async () => {
+test("a disconnected framework keeps its tasks when the clock jumps two hours forward and then back", async () => {
   const away = new HandScheduler(cluster, { name: "away", failoverTimeoutSeconds: 600 });
   await away.start();
   await away.launch({ id: "works", cpus: 0.1, mem: 32, command: "sleep 1000" });
@@ -74,7 +73,7 @@ test("a framework that is away keeps its tasks while the clock is set two hours 
     const name = `comes ${ahead}`;
     const here = new HandScheduler(cluster, { name });
     await here.start();
-    // A refusal that ends, by the master's own word: offers come again.
+    // The decline filter must still expire, so that offers resume.
     const offer = await eventually("an offer", () => here.take(() => true));
     await here.framework.decline([offer], 0.5);
     await eventually("the next offer", () => here.take(() => true));

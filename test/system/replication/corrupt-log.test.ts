@@ -1,5 +1,5 @@
-// A bit flips in the middle of a stopped master's log: started again it heals from its peers by itself, and its log is
-// whole. A cluster's only master refuses, and says what can be done.
+// Flips a bit in a stopped master's log. On restart it repairs the log from its peers. A single master refuses to start
+// and suggests a remedy.
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -14,7 +14,7 @@ let cluster: TestCluster;
 
 afterEach(() => cluster.destroy());
 
-/** In the middle of what the only segment holds, well before its end. */
+/** Flips a bit in the middle of the only segment's data. */
 async function damage(dataDirectory: string): Promise<void> {
   const name = (await readdir(join(dataDirectory, "log"))).find((each) => each.endsWith(".log")) as string;
   const path = join(dataDirectory, "log", name);
@@ -33,7 +33,7 @@ async function work(): Promise<void> {
   await framework.stop({ teardown: true });
 }
 
-test("a member with peers heals", async () => {
+test("a master repairs its corrupt log from its peers", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 1 });
   const leader = await cluster.ready();
   await work();
@@ -44,13 +44,13 @@ test("a member with peers heals", async () => {
   await damage(folder);
   expect((await tepui(["log", "verify", folder])).code).toBe(EXIT.logDamaged);
   victim.start();
-  await eventually("the member to have cut its log", async () => {
+  await eventually("the master to truncate its log", async () => {
     const names = await readdir(join(folder, "log"));
     return names.some((name) => name.endsWith(".damaged"));
   });
   await work();
   await caughtUp(cluster);
-  await eventually("the leader to have made it good", async () => {
+  await eventually("the log repair to finish", async () => {
     const { newest } = await readHardStateFile(createNodeDisk(folder), "log");
     return newest?.hardState.healing === false;
   });
@@ -59,7 +59,7 @@ test("a member with peers heals", async () => {
   expect(verified.code, verified.stdout).toBe(EXIT.done);
 });
 
-test("a single master refuses", async () => {
+test("a single master with a corrupt log refuses to start", async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1 });
   const master = await cluster.ready();
   await work();

@@ -1,5 +1,5 @@
-// The group of masters changes while work goes on: a fourth joins, the leader is removed, a machine whose disk is gone is
-// replaced, leadership is handed over. Nothing that frameworks see is lost, doubled or taken back.
+// Changes the Raft membership under load: adds a fourth master, removes the leader, replaces a master that lost its
+// disk, and transfers leadership. No task status may be lost, duplicated or reverted.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -10,7 +10,7 @@ import { type Running, startTepui, tepui } from "../../support/tepui.ts";
 
 const PORT_STEP = 10;
 const RAFT_OFFSET = 2;
-/** So many that whoever joins needs one. */
+/** Frequent enough that every new member needs a snapshot. */
 const SNAPSHOTS = ["--snapshot-interval", "50"];
 
 interface View {
@@ -37,7 +37,7 @@ function addresses(number: number): { readonly raft: string; readonly api: strin
   return { raft: `127.0.0.1:${api + RAFT_OFFSET}`, api: `127.0.0.1:${api}` };
 }
 
-/** A master that waits to be added. */
+/** Starts a master that waits to be added. */
 function launchJoining(number: number): void {
   const id = `m${number}`;
   const { raft, api } = addresses(number);
@@ -67,7 +67,7 @@ function kinds(view: View): Record<string, string> {
   return Object.fromEntries(view.members.map(({ id, kind }) => [id, kind]));
 }
 
-test("members come and go under load", async () => {
+test("adds and removes members under load", async () => {
   const framework = new Framework({ masters: cluster.apis, name: "members", failoverTimeoutSeconds: 60 });
   const errors: Error[] = [];
   framework.on("error", (error) => void errors.push(error));
@@ -103,7 +103,7 @@ test("members come and go under load", async () => {
   await cluster.masters.find(({ name }) => name === old)?.end("SIGTERM");
 
   const lost = cluster.masters.find(({ name }) => name !== old && name !== without.leader);
-  if (lost === undefined) throw new Error("no master to lose");
+  if (lost === undefined) throw new Error("no follower to kill");
   await lost.end("SIGKILL");
   await rm(join(cluster.dataDirectory, lost.name), { recursive: true });
   await members("remove", lost.name);
@@ -118,7 +118,7 @@ test("members come and go under load", async () => {
   expect(redirected.headers.get("location")).toBe(`//${five.api}`);
 
   const seen = rounds;
-  await eventually("the load to go on under the last leader", () => rounds > seen + 1, 60_000);
+  await eventually("the workload to continue under the final leader", () => rounds > seen + 1, 60_000);
   over = true;
   await load;
   await framework.stop({ teardown: true });
@@ -127,7 +127,7 @@ test("members come and go under load", async () => {
     expect(terminalStates(told)).toHaveLength(1);
     expect(goesBack(told)).toBe(false);
   }
-  await eventually("all members to be at the same entry", async () => {
+  await eventually("all members to reach the same applied index", async () => {
     const apis = replaced.members.map(({ apiAddress }) => apiAddress);
     const all = await Promise.all(apis.map((api) => getJson(`http://${api}/tepui/v1/status`)));
     return new Set(all.map((status) => (status as { appliedIndex: number }).appliedIndex)).size === 1;

@@ -1,6 +1,5 @@
-// The second level of the simulation: real processes on a network whose packets are really lost; the short form of
-// `npm run chaos`. What a machine does not permit is said, with the reason, in the name of a test that fails as soon as
-// the reason is gone.
+// Injects real network faults into real processes. This is the short form of `npm run chaos`. A fault that the machine
+// does not support becomes a test that states the reason and fails if the fault is supported after all.
 import { expect, test } from "vitest";
 import { problemOf } from "../../netns/commands.ts";
 import { FAULTS, possibleFaults } from "../../netns/faults.ts";
@@ -8,7 +7,7 @@ import { detectPermits } from "../../netns/permits.ts";
 import { runChaos } from "../../netns/run.ts";
 
 const SEED = 1;
-/** A minute where the machine has nothing else to do. Milliseconds. */
+/** The test takes about a minute on an idle machine. */
 const TIMEOUT_MS = 600_000;
 const permits = await detectPermits();
 const short = FAULTS.filter(({ long }) => long !== true);
@@ -17,7 +16,7 @@ const possible =
 
 if (permits.network === null) {
   test(
-    `${possible.length} of ${short.length} kinds of faults: what clients saw has an order, nothing is lost`,
+    `stays linearizable and loses nothing under ${possible.length} of ${short.length} kinds of fault`,
     async () => {
       const say = (line: string) => void process.stdout.write(`${line}\n`);
       const findings = await runChaos({ seed: SEED, permits, faults: possible, onStep: say });
@@ -28,7 +27,7 @@ if (permits.network === null) {
     TIMEOUT_MS,
   );
 } else {
-  test(`no network of our own on this machine: ${permits.network}`, async () => {
+  test(`network namespaces are unavailable on this machine: ${permits.network}`, async () => {
     const namespace = `tepui-try-${process.pid}-again`;
     const problems = [
       await problemOf("ip", ["netns", "add", namespace]),
@@ -42,7 +41,7 @@ if (permits.network === null) {
 for (const { name, needs } of short) {
   const reason = needs === undefined ? null : permits[needs];
   if (needs === undefined || reason === null) continue;
-  test(`not on this machine: ${name} (${reason})`, async () => {
+  test(`unsupported on this machine: ${name} (${reason})`, async () => {
     expect((await detectPermits())[needs]).not.toBe(null);
   });
 }

@@ -1,5 +1,5 @@
-// Two of three masters are gone for good: `tepui recover` makes a cluster of the third, which has the frameworks and
-// tasks of before. The tools for logs read the very same folders.
+// Two of three masters are lost permanently, and `tepui recover` rebuilds the cluster from the third. Also tests the
+// log tools on the same data directories.
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -84,7 +84,7 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   expect(newGroup).not.toBe(oldGroup);
 
   survivor.start();
-  const after = await eventually("the recovered cluster to have its agent and framework again", async () => {
+  const after = await eventually("the agent and the framework to reconnect", async () => {
     const state = await stateOf(survivor.api);
     const [found] = state.frameworks;
     return state.slaves[0]?.active === true && found?.active === true ? found : undefined;
@@ -94,11 +94,11 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   expect(after.completed_tasks.length).toBe(10);
   expect(await groupOf(survivor.api)).toBe(newGroup);
 
-  // It was said that this must never happen.
+  // Restarts a lost master, which `tepui recover` warns against.
   const [returned] = lost;
   returned?.start();
   const refused = "refused: the data directory of m1";
-  await eventually("the lost master that came back to be told", async () =>
+  await eventually("the restarted master to log the rejection", async () =>
     (await readFile(join(cluster.dataDirectory, "logs", `${returned?.name}.log`), "utf8")).includes(refused),
   );
   expect(await groupOf(returned?.api ?? "")).toBe(oldGroup);
@@ -112,7 +112,7 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   expect(again.code, again.stdout).toBe(EXIT.done);
 });
 
-test("a log travels as one file and is the same elsewhere", async () => {
+test("exporting and importing a log preserves it", async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1, masterFlags: ["--snapshot-interval", "20"] });
   await cluster.ready();
   const framework = new Framework({ masters: cluster.apis, name: "traveller" });

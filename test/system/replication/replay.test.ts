@@ -1,5 +1,5 @@
-// The state rebuilt from the log of any master is that of the others, byte for byte: after the death of a leader, with
-// snapshots, and of a master that caught up by a snapshot.
+// Replaying any master's log must produce byte-identical state: after a failover, with snapshots, and after catching up
+// from a snapshot.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -22,7 +22,7 @@ let cluster: TestCluster;
 
 afterEach(() => cluster.destroy());
 
-test("after a workload with the death of a leader the logs of all masters give the same state", async () => {
+test("all logs replay to the same state after a leader failover", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 2 });
   await cluster.ready();
   const framework = await subscribed();
@@ -43,7 +43,7 @@ test("after a workload with the death of a leader the logs of all masters give t
   }
 });
 
-test("with snapshots: the digests on record are theirs, and a master that lost its disk catches up by one", async () => {
+test("recorded digests match the snapshots, and a master that lost its disk catches up from a snapshot", async () => {
   cluster = await startTestCluster({
     masters: 3,
     agents: 1,
@@ -56,7 +56,7 @@ test("with snapshots: the digests on record are theirs, and a master that lost i
   await away.end("SIGKILL");
   const missed = (await statusOf(leader)).commitIndex;
   await makeEntries(framework, 3 * SNAPSHOT_INTERVAL);
-  // What it lacks since it went is kept for it for a while, so that it would need no snapshot; the beginning is not.
+  // The leader retains recent entries for a lagging follower, so only an empty disk forces a snapshot.
   await rm(join(cluster.dataDirectory, away.name), { recursive: true });
   away.start();
   await caughtUp(cluster);
@@ -67,7 +67,7 @@ test("with snapshots: the digests on record are theirs, and a master that lost i
   const behind = logs.find(({ name }) => name === away.name);
   expect(
     Number(behind?.entries[0]?.index),
-    "entries that came as a snapshot are not in its log",
+    "entries covered by the received snapshot are not in its log",
   ).toBeGreaterThan(missed + 1);
   const index = commonIndex(logs);
   const [first, ...others] = logs.map((log) => rebuild(log, index));
@@ -75,17 +75,17 @@ test("with snapshots: the digests on record are theirs, and a master that lost i
   checkDigests(logs);
 });
 
-/** What was recorded in the log as the digest of the state at an index is that of every master's snapshot of it. */
+/** Checks that the state digests recorded in the log match every master's snapshot. */
 function checkDigests(logs: readonly MemberLog[]): void {
   const recorded = new Map(logs.flatMap(digestsOf));
   expect(recorded.size).toBeGreaterThanOrEqual(2);
   for (const { name, snapshot } of logs) {
     const digest = snapshot && recorded.get(snapshot.index);
-    expect(digest, `the digest of the newest snapshot of ${name} is on record`).toBeDefined();
+    expect(digest, `the digest of the latest snapshot of ${name} is recorded`).toBeDefined();
     expect(digestOf(snapshot?.content ?? new Uint8Array())).toBe(digest);
   }
   const [longest] = logs.toSorted((a, b) => b.entries.length - a.entries.length);
-  // A segment is longer than all of this log: that of a master which was never away holds it from the beginning.
+  // The whole log fits in one segment, so a master that kept its disk has every entry.
   const fromNothing = { name: "the longest log", snapshot: undefined, entries: longest?.entries ?? [] };
   for (const [index, digest] of recorded) expect(digestOf(rebuild(fromNothing, index))).toBe(digest);
 }
@@ -117,7 +117,7 @@ function batch(name: string, count: number): TaskRequest[] {
   }));
 }
 
-/** SUPPRESS and REVIVE are entries each, made one after the other. */
+/** Appends at least `count` entries. Each SUPPRESS and REVIVE call is one entry. */
 async function makeEntries(framework: Framework, count: number): Promise<void> {
   const until = (await statusOf(await cluster.leader())).commitIndex + count;
   await eventually(`entry ${until}`, async () => {

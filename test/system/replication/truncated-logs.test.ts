@@ -1,5 +1,5 @@
-// Two of three masters lose a part of their logs. Where the third can prove that nothing is missing, the cluster goes on by
-// itself; where it comes too late, it drops nothing that was committed, and all stop with the reason.
+// Two of three masters lose part of their logs. If the third can prove that nothing is missing, the cluster recovers
+// automatically. If it joins too late, it keeps its committed entries and the masters exit with an explanation.
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -17,7 +17,7 @@ import {
 } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
-/** The unit in which a disk keeps or loses a write. */
+/** The unit in which a disk persists or loses a write. */
 const SECTOR_BYTES = 512;
 
 let cluster: TestCluster;
@@ -39,7 +39,7 @@ async function flipBit(master: LocalProcess): Promise<void> {
   await writeFile(path, bytes);
 }
 
-/** The last half of the log becomes zeros, as if it had never reached the disk. */
+/** Zeroes the second half of the log, as if it had never reached the disk. */
 async function loseEnd(master: LocalProcess): Promise<void> {
   const path = await segmentOf(master);
   const bytes = await readFile(path);
@@ -47,7 +47,7 @@ async function loseEnd(master: LocalProcess): Promise<void> {
   await writeFile(path, bytes.fill(0, Math.floor(sectors / 2) * SECTOR_BYTES));
 }
 
-/** Sets one weight after the other; each is an entry of its own that was acknowledged. */
+/** Sets the weights sequentially, so that each is a separate acknowledged entry. */
 async function change(leader: LocalProcess, from: number, to: number): Promise<void> {
   for (let weight = from; weight <= to; weight++) {
     const body = JSON.stringify([{ role: "changed", weight }]);
@@ -64,7 +64,7 @@ async function killAll(): Promise<void> {
   await Promise.all(cluster.masters.map((master) => master.end("SIGKILL")));
 }
 
-test("a flipped bit in each of two logs heals by itself if the third master lacks nothing", async () => {
+test("two corrupt logs are repaired automatically if the third master's log is complete", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 0 });
   await change(await cluster.leader(), 1, 8);
   await caughtUp(cluster);
@@ -74,7 +74,7 @@ test("a flipped bit in each of two logs heals by itself if the third master lack
   for (const master of cluster.masters) master.start();
   const leader = await cluster.leader();
   expect(JSON.stringify(await weightAt(leader))).toContain('"weight":8');
-  await eventually("both to be whole", async () => {
+  await eventually("both logs to be repaired", async () => {
     const found = await Promise.all(
       [one, two].map((master) => readHardStateFile(createNodeDisk(folderOf(master)), "log")),
     );
@@ -82,7 +82,7 @@ test("a flipped bit in each of two logs heals by itself if the third master lack
   });
 });
 
-test("a master that is given an older copy of its folder is brought up to date while the cluster is at rest", async () => {
+test("a master restored from an old copy of its data directory catches up in an idle cluster", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 0 });
   const leader = await cluster.leader();
   const old = cluster.masters.find((master) => master !== leader) as LocalProcess;
@@ -97,7 +97,7 @@ test("a master that is given an older copy of its folder is brought up to date w
   await rm(folderOf(old), { recursive: true });
   await cp(copy, folderOf(old), { recursive: true });
   old.start();
-  await eventually("it to have all", async () => (await statusOf(old)).appliedIndex >= appliedIndex);
+  await eventually("the master to catch up", async () => (await statusOf(old)).appliedIndex >= appliedIndex);
   const said = await readFile(join(cluster.dataDirectory, "logs", `${old.name}.log`), "utf8");
   expect(said.split("raft.log-lost")).toHaveLength(2);
 });
@@ -108,7 +108,7 @@ test("committed entries that two masters have lost are not dropped by the third,
   await caughtUp(cluster);
   const [one, two, whole] = cluster.masters as [LocalProcess, LocalProcess, LocalProcess];
   const { commitIndex } = await statusOf(whole);
-  // So long after the last write it is written down how far the cluster had committed.
+  // Waits until the commit index is persisted, which happens shortly after the last write.
   await new Promise((resolve) => setTimeout(resolve, 800));
   await killAll();
   await Promise.all([loseEnd(one), loseEnd(two)]);

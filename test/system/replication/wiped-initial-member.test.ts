@@ -1,6 +1,6 @@
-// A cluster that one master founded has grown to three; then the disk of the founder is emptied, and it is started again
-// with its old flags, which name nobody else. While another member can call it, it founds nothing and is brought back.
-// If nobody can, it founds another cluster: the two never become one, and an operator is told what to do.
+// A cluster bootstrapped by one master grows to three. That initial member's disk is then wiped, and it restarts with
+// its original single-member flags. If another member reaches it, it rejoins without bootstrapping. Otherwise it
+// bootstraps a new cluster: the two never merge, and both log instructions for the operator.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -57,7 +57,10 @@ async function members(...words: string[]): Promise<{ readonly groupId: string; 
   return JSON.parse(ended.stdout) as { groupId: string; leader: string };
 }
 
-/** m1 alone with its old flags, and m2 and m3 that have joined it since. @returns the group's id */
+/**
+ * Bootstraps m1 alone, then adds m2 and m3.
+ * @returns the group id
+ */
 async function grown(): Promise<string> {
   cluster = await startTestCluster({ masters: 1, agents: 0 });
   await cluster.ready();
@@ -68,7 +71,7 @@ async function grown(): Promise<string> {
   }
   const { groupId } = await members("list");
   expect(groupId).toMatch(/^[0-9a-f]{32}$/);
-  await eventually("all to know their group", async () => {
+  await eventually("all members to report the group id", async () => {
     const all = await Promise.all([1, 2, 3].map(status));
     return all.every((each) => each.groupId === groupId);
   });
@@ -84,12 +87,12 @@ function founderLog(): Promise<string> {
   return readFile(join(cluster.dataDirectory, "logs", "m1.log"), "utf8");
 }
 
-test("is brought back by the others and founds nothing", async () => {
+test("a wiped initial member rejoins the cluster instead of bootstrapping", async () => {
   const groupId = await grown();
   await cluster.masters[0]?.end("SIGKILL");
   await eventually("another leader", async () => (await status(2)).ready || (await status(3)).ready);
   await emptyFounder();
-  await eventually("it to be as far as the others", async () => {
+  await eventually("m1 to catch up", async () => {
     const [one, two] = [await status(1), await status(2)];
     return one.groupId === groupId && one.appliedIndex === two.appliedIndex && one.members.length === 3;
   });
@@ -97,13 +100,13 @@ test("is brought back by the others and founds nothing", async () => {
   expect((await founderLog()).match(/"leading"|\bleading\b/g) ?? []).toHaveLength(1);
 });
 
-test("founds another cluster when nobody can call it, and the two refuse each other for good", async () => {
+test("a wiped initial member that no peer reaches bootstraps a new cluster, and the two clusters reject each other", async () => {
   const old = await grown();
   await cluster.masters[0]?.end("SIGKILL");
   await stop(2);
   await stop(3);
   await emptyFounder();
-  const other = await eventually("it to lead alone", async () => {
+  const other = await eventually("m1 to become leader of a new cluster", async () => {
     const one = await status(1);
     return one.ready && one.groupId !== null ? one.groupId : undefined;
   });
@@ -111,15 +114,15 @@ test("founds another cluster when nobody can call it, and the two refuse each ot
   launch(2);
   launch(3);
   await eventually(
-    "the others to lead the old cluster",
+    "the old cluster to elect a leader",
     async () => (await status(2)).ready || (await status(3)).ready,
   );
   const advice = "stop it, empty its data directory and start it with --join under a new name";
-  await eventually("m1 to be told", async () => {
+  await eventually("m1 to log the rejection", async () => {
     const log = await founderLog();
     return log.includes("refused: this data directory belongs to another cluster") && log.includes(advice);
   });
-  await eventually("the others to be told", () => {
+  await eventually("the other masters to log the rejection", () => {
     const said = [2, 3].map((number) => `${joined.get(number)?.stdout()}${joined.get(number)?.stderr()}`);
     return said.every((each) => each.includes("refused: the data directory of m1") && each.includes(advice));
   });
@@ -127,12 +130,12 @@ test("founds another cluster when nobody can call it, and the two refuse each ot
   expect([one.groupId, two.groupId, three.groupId]).toEqual([other, old, old]);
   expect([one.leader?.id, one.members.length, two.members.length]).toEqual(["m1", 1, 3]);
 
-  // As it was told.
+  // Follows the instructions in the log.
   await cluster.masters[0]?.end("SIGTERM");
   await members("remove", "m1");
   await rm(join(cluster.dataDirectory, "m1"), { recursive: true });
   launch(4);
   const { raft, api } = addresses(4);
   expect((await members("add", "m4", raft, api, "--promote")).groupId).toBe(old);
-  await eventually("m4 to know its group", async () => (await status(4)).groupId === old);
+  await eventually("m4 to report the group id", async () => (await status(4)).groupId === old);
 });

@@ -1,4 +1,4 @@
-// An agent process to be killed: launches the containers that it is given, prints their process ids, and waits for its end.
+// A stand-in agent for tests to kill. It launches the given containers, prints their pids and waits.
 // Usage: node agent-child.ts <plan as JSON> <specs as JSON>
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
 import { makeRuntime, type RuntimePlan } from "./make-runtime.ts";

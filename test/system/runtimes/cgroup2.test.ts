@@ -1,5 +1,5 @@
-// Cgroups of version 2 as the kernel has them. On a machine that has its controllers in version 1 beside an empty version 2, that
-// leaves processes, nesting and removal; elsewhere the limits are there, too.
+// Tests cgroup v2 against the kernel. On a hybrid host whose controllers are in v1, only membership, nesting and
+// removal are tested, not limits.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { access, constants, mkdir, readFile, writeFile } from "node:fs/promises";
@@ -42,7 +42,7 @@ async function versionTwo(): Promise<Hierarchy | null> {
 const hierarchy = await versionTwo();
 
 test.runIf(hierarchy !== null)(
-  "version 2 holds a container's limits and processes, and lets go of them",
+  "cgroup v2 applies a container's limits, tracks its processes and can be removed",
   async () => {
     if (hierarchy === null) return;
     const parent = `tepui/${newContainerId()}`;
@@ -73,7 +73,7 @@ test.runIf(hierarchy !== null)(
           return ended;
         }),
       );
-      // The kernel lets go a little later.
+      // The kernel releases the cgroup asynchronously.
       await eventually(() =>
         removeCgroups([above]).then(
           () => true,

@@ -1,4 +1,4 @@
-// What every runtime promises, tested on a real one. A runtime's own test file calls this with a way to make it.
+// The conformance tests that every runtime must pass. Each runtime's test file calls this with its own configuration.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, mkdir, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
@@ -23,9 +23,9 @@ import {
 export interface ConformanceCase {
   readonly title: string;
   plan(): RuntimePlan;
-  /** For containers of this runtime: an image with a shell, or nothing. */
+  /** An image with a shell, or none if the runtime does not use images. */
   image(): Pick<ContainerSpec, "image">;
-  /** A user other than root that exists there, and its numeric id. */
+  /** A non-root user that exists in the container. */
   readonly otherUser: { readonly name: string; readonly uid: number };
 }
 
@@ -53,7 +53,7 @@ export function describeRuntime(given: ConformanceCase): void {
 
     const shell = (script: string, changes: Partial<ContainerSpec> = {}) =>
       room.spec({ ...given.image(), ...changes, argv: ["/bin/sh", "-c", script] });
-    /** A new runtime object with the same bookkeeping: an agent after its restart. */
+    /** Simulates an agent restart: a new runtime on the same state directory. */
     const restart = async (): Promise<Watched> => {
       const other = await startWatched(makeRuntime(given.plan()));
       restarted.push(other);
@@ -73,7 +73,7 @@ export function describeRuntime(given: ConformanceCase): void {
       return error;
     };
 
-    test("appends what the command writes to stdout and stderr of the sandbox", async () => {
+    test("appends the command's output to the sandbox's stdout and stderr files", async () => {
       const spec = await shell("echo out; echo err >&2");
       await writeFile(join(spec.sandbox, "stdout"), "before\n");
       expect(await run(spec)).toEqual({ id: spec.id, waitStatus: 0, outOfMemory: false });
@@ -81,7 +81,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stderr")).toBe("err\n");
     });
 
-    test("gives a container a terminal that outlives the agent, and whoever types into it", async () => {
+    test("gives a container a terminal that survives an agent restart and client disconnects", async () => {
       const script =
         'stty size; while read -r line; do echo "<$line>"; [ "$line" = end ] && { stty size; exit 6; }; done';
       const spec = await shell(script, { terminal: { rows: 33, columns: 101 } });
@@ -103,8 +103,8 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(other.runtime.keyboard?.(spec.id, pid)).toBeUndefined();
     });
 
-    describe("in a container that runs", () => {
-      /** A process beside the first one, whose streams the test holds. */
+    describe("exec in a running container", () => {
+      /** Starts another process in the container and returns its streams. */
       const enter = async (outer: ContainerSpec, script: string, terminal: TerminalSize | null = null) => {
         const inner = { ...outer, id: newContainerId(), argv: ["/bin/sh", "-c", script], inside: outer.id };
         await watched.runtime.launch({ ...inner, io: { terminal } });
@@ -113,7 +113,7 @@ export function describeRuntime(given: ConformanceCase): void {
         return { id: inner.id, ...streams };
       };
 
-      test("starts others beside its command, with their streams and exit codes", async () => {
+      test("runs a process with its own streams and exit code", async () => {
         const outer = await shell("export X=1; echo data > file; exec sleep 1000", {
           environment: { PATH, NAME: "v" },
         });
@@ -129,7 +129,7 @@ export function describeRuntime(given: ConformanceCase): void {
         expect(await watched.runtime.look(outer.id, 0)).toBe("running");
       });
 
-      test("runs short commands, whose output goes nowhere, and ends one that takes too long", async () => {
+      test("runs check commands with their output discarded, and can kill a slow one", async () => {
         const outer = await shell("exec sleep 1000", { environment: { PATH, NAME: "v" } });
         await watched.runtime.launch(outer);
         const check = (script: string) => ({
@@ -151,7 +151,7 @@ export function describeRuntime(given: ConformanceCase): void {
         await watched.runtime.remove(outer.id);
       });
 
-      test("gives them a terminal, whose size may change", async () => {
+      test("allocates a resizable terminal", async () => {
         const outer = await shell("exec sleep 1000");
         await watched.runtime.launch(outer);
         const script = "trap 'stty size; exit 5' WINCH; stty size; echo ready; while :; do sleep 0.1; done";
@@ -163,11 +163,11 @@ export function describeRuntime(given: ConformanceCase): void {
         await eventually(() => seen.includes("ready"));
         await session.resize({ rows: 44, columns: 102 });
         expect(await watched.exitOf(session.id)).toMatchObject({ waitStatus: 5 * 256 });
-        // The last of it may come after the news of its end.
+        // The last output may arrive after the exit event.
         await eventually(() => seen.includes("44 102\r\n"));
       });
 
-      test("ends them alone, and with itself", async () => {
+      test("kills a process individually or together with the container", async () => {
         const outer = await shell("exec sleep 1000");
         await watched.runtime.launch(outer);
         const [one, other] = [await enter(outer, "exec sleep 1000"), await enter(outer, "exec sleep 1000")];
@@ -180,7 +180,7 @@ export function describeRuntime(given: ConformanceCase): void {
       });
     });
 
-    test("takes the sandbox' path to the letter, as ids of tasks make it", async () => {
+    test("handles special characters in the sandbox path", async () => {
       const plain = await shell("echo out; echo err >&2; echo data > file");
       const sandbox = join(room.directory, `half-50% %2F "it's" $x;?#&`, plain.id);
       await mkdir(sandbox, { recursive: true });
@@ -191,7 +191,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readFile(join(sandbox, "file"), "utf8")).toBe("data\n");
     });
 
-    test("gives the command the environment to the letter", async () => {
+    test("passes environment variables unchanged", async () => {
       const values = { PLAIN: "a b", QUOTED: `it's "$HOME" \\ \`x\``, LINES: "one\ntwo", "dotted.name": "ü" };
       const environment = { PATH: "/usr/bin:/bin", ...values };
       const spec = await room.spec({ ...given.image(), argv: ["env", "-0"], environment });
@@ -200,13 +200,13 @@ export function describeRuntime(given: ConformanceCase): void {
       for (const [name, value] of Object.entries(values)) expect(output).toContain(`${name}=${value}`);
     });
 
-    test("tells what a container uses, while it runs", async () => {
+    test("reports a running container's resource usage", async () => {
       const spec = await shell("i=0; while [ $i -lt 200000 ]; do i=$((i + 1)); done; sleep 1000 & wait");
       const { pid } = await watched.runtime.launch(spec);
       let usage: ResourceStatistics | null | undefined;
       await eventually(async () => {
         usage = await watched.runtime.statistics?.(spec.id, pid);
-        // The shell may not have begun yet, and what begins it is a process, too.
+        // The shell may not have started yet, and its launcher also counts as a process.
         return usage?.processes === 2 && Number(usage.cpus_user_time_secs) > 0;
       });
       expect(usage?.mem_rss_bytes).toBeGreaterThan(0);
@@ -223,7 +223,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stdout")).toBe("[]\n[a b]\n['$(id)']\n[*]\n");
     });
 
-    test("takes a command as long as the limits allow", async () => {
+    test("accepts a command of the maximum length", async () => {
       const pieces = Array.from({ length: 11 }, () => "x".repeat(MAX_ARGUMENT_BYTES));
       const script = 'for piece; do printf %s "$piece"; done | wc -c';
       const spec = await room.spec({ ...given.image(), argv: ["/bin/sh", "-c", script, "sh", ...pieces] });
@@ -242,7 +242,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await run(spec)).waitStatus).toBe(0);
     });
 
-    test("shows volumes in the sandbox: what is written there stays when the container is removed", async () => {
+    test("mounts volumes in the sandbox and keeps their data when the container is removed", async () => {
       const source = join(room.directory, "volume");
       await mkdir(source);
       const volume = { source, mounted: false, readOnly: false, owned: true };
@@ -251,7 +251,7 @@ export function describeRuntime(given: ConformanceCase): void {
         volumes,
         user: given.otherUser.name,
       });
-      // Users other than root are to reach the volume by its path.
+      // Non-root users must be able to reach the volume's path.
       await chmod(room.directory, 0o755);
       expect((await run(spec)).waitStatus).toBe(0);
       expect(await readOutput(spec, "stdout")).toBe(`one\n${given.otherUser.uid}\n`);
@@ -260,7 +260,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await stat(source)).uid).toBe(given.otherUser.uid);
     });
 
-    test("a volume that is missing, or whose disk is, is named, and nothing is left", async () => {
+    test("rejects a missing or unmounted volume by name and leaks nothing", async () => {
       const volume = {
         source: join(room.directory, "missing"),
         readOnly: false,
@@ -276,7 +276,7 @@ export function describeRuntime(given: ConformanceCase): void {
       }
     });
 
-    test("shows folders of the host and of the sandbox where the container wishes them", async () => {
+    test("mounts host and sandbox directories at the requested paths", async () => {
       const source = join(room.directory, "of the host");
       await mkdir(source);
       const host = { kind: "host", source, target: "a/host", readOnly: false, isMade: false } as const;
@@ -292,7 +292,7 @@ export function describeRuntime(given: ConformanceCase): void {
       });
     });
 
-    test("a path of a sandbox that is a link out of it is not followed", async () => {
+    test("rejects a sandbox path that is a symlink out of the sandbox", async () => {
       const spec = await shell("true");
       await symlink("/etc", join(spec.sandbox, "out"));
       const mount = {
@@ -305,7 +305,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await rejection({ ...spec, mounts: [mount] })).toMatchObject({ code: "volume-unavailable" });
     });
 
-    test("sets the limits of a process", async () => {
+    test("sets rlimits", async () => {
       const rlimits = [
         { type: "RLIMIT_NOFILE", soft: "77", hard: "88" },
         { type: "RLIMIT_CORE", soft: "0", hard: "18446744073709551615" },
@@ -315,14 +315,14 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stdout")).toBe("77\n88\n0\nunlimited\n");
     });
 
-    test("a container that forks without end stays within its number of processes", async () => {
+    test("enforces the pid limit", async () => {
       const limits = { cpuMillis: 100, cpuHard: false, memoryBytes: 0, pids: 20 };
       const spec = await shell("while sleep 60 & do :; done", { limits });
       expect((await run(spec)).waitStatus).not.toBe(0);
       expect(await readOutput(spec, "stderr")).toMatch(/fork/);
     });
 
-    test("reports the exit code as wait(2) has it", async () => {
+    test("reports the exit code as a wait(2) status", async () => {
       const spec = await shell("exit 7");
       expect(await run(spec)).toEqual({ id: spec.id, waitStatus: 7 * 256, outOfMemory: false });
     });
@@ -334,7 +334,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(uid).toBe(`${given.otherUser.uid}`);
     });
 
-    test("tells what a container takes of the disk, in its sandbox and beside it", async () => {
+    test("reports a container's disk usage inside and outside its sandbox", async () => {
       const beside = given.image().image === undefined ? "." : "/tmp";
       const spec = await shell(
         `head -c 3000000 /dev/zero >a; head -c 2000000 /dev/zero >${beside}/b; sleep 600`,
@@ -356,7 +356,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stdout")).toContain("child");
     });
 
-    test("SIGKILL ends a container that ignores SIGTERM, with all that it started", async () => {
+    test("SIGKILL kills a container that ignores SIGTERM, including its descendants", async () => {
       const spec = await shell("trap '' TERM; sleep 1234 & setsid sleep 1234 & echo up; wait; wait");
       await watched.runtime.launch(spec);
       await eventually(async () => (await readOutput(spec, "stdout")) === "up\n");
@@ -366,7 +366,7 @@ export function describeRuntime(given: ConformanceCase): void {
       await eventually(async () => (await processesWith("sleep\x001234")) === 0);
     });
 
-    test("a signal to a container that has ended is no error", async () => {
+    test("signaling an exited container is not an error", async () => {
       const spec = await shell("exit 0");
       await run(spec);
       await watched.runtime.signal(spec.id, "SIGKILL");
@@ -374,13 +374,13 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(watched.exits.filter((exit) => exit.id === spec.id)).toHaveLength(1);
     });
 
-    test("what a command leaves behind ends with it", async () => {
+    test("kills background processes when the command exits", async () => {
       const spec = await shell("setsid sleep 4321 & exit 0");
       await run(spec);
       await eventually(async () => (await processesWith("sleep\x004321")) === 0);
     });
 
-    test("a container over its memory limit says so", async () => {
+    test("reports an out-of-memory kill", async () => {
       const limits = { cpuMillis: 500, cpuHard: true, memoryBytes: 32 * 1024 * 1024 };
       const spec = await shell("x=$(head -c 200000000 /dev/zero | tr '\\0' 'x'); echo survived", { limits });
       const exit = await run(spec);
@@ -388,7 +388,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(exit.waitStatus).not.toBe(0);
     });
 
-    test("a container that runs can be given more memory, and less", async () => {
+    test("raises and lowers a running container's memory limit", async () => {
       const spec = await shell(
         "while [ ! -e go ]; do sleep 0.05; done; x=$(head -c 40000000 /dev/zero | tr '\\0' x)",
         {
@@ -405,7 +405,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await watched.exitOf(spec.id)).toMatchObject({ waitStatus: 0, outOfMemory: false });
     });
 
-    test("an unknown user is refused, and nothing is left", async () => {
+    test("rejects an unknown user and leaks nothing", async () => {
       const spec = await shell("true", { user: "no-such-user" });
       expect(await rejection(spec)).toMatchObject({
         code: "unknown-user",
@@ -413,7 +413,7 @@ export function describeRuntime(given: ConformanceCase): void {
       });
     });
 
-    test("a missing program is refused, and nothing is left", async () => {
+    test("rejects a missing program and leaks nothing", async () => {
       for (const name of ["no-such-program", "/no/such/program", "/etc/passwd"]) {
         const spec = await room.spec({ ...given.image(), argv: [name] });
         expect(await rejection(spec)).toMatchObject({
@@ -423,7 +423,7 @@ export function describeRuntime(given: ConformanceCase): void {
       }
     });
 
-    test("a second container with an id in use is refused and the first goes on", async () => {
+    test("rejects a duplicate container id and leaves the first container running", async () => {
       const spec = await shell("sleep 600");
       await watched.runtime.launch(spec);
       await expect(watched.runtime.launch(spec)).rejects.toMatchObject({ code: "launch-failed" });
@@ -432,7 +432,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await watched.exitOf(spec.id)).waitStatus).toBe(SIGKILL);
     });
 
-    test("a restarted agent finds a running container and hears of its exit", async () => {
+    test("a restarted agent recovers a running container and receives its exit", async () => {
       const spec = await shell("while [ ! -e go ]; do sleep 0.05; done; echo done; exit 5");
       const started = await watched.runtime.launch(spec);
       const other = await restart();
@@ -443,7 +443,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stdout")).toBe("done\n");
     });
 
-    test("a restarted agent can signal a container without having taken it over", async () => {
+    test("a restarted agent can signal a container without recovering it", async () => {
       const spec = await shell("exec sleep 600");
       await watched.runtime.launch(spec);
       const other = await restart();
@@ -451,7 +451,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await watched.exitOf(spec.id)).waitStatus).toBe(SIGKILL);
     });
 
-    test("a look at a container says whether it runs, and takes nothing over", async () => {
+    test("reports whether a container is running without recovering it", async () => {
       const spec = await shell("while [ ! -e go ]; do sleep 0.05; done");
       const { pid } = await watched.runtime.launch(spec);
       const other = await restart();
@@ -463,11 +463,11 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(other.exits).toEqual([]);
     });
 
-    test("recover of an unknown container is gone", async () => {
+    test("recovering an unknown container returns \"gone\"", async () => {
       expect(await watched.runtime.recover(newContainerId())).toBe("gone");
     });
 
-    test("containers outlive an agent killed with SIGKILL; exits in its absence are not lost", async () => {
+    test("containers survive a SIGKILL of the agent, and exits during the downtime are reported", async () => {
       const ended = await shell("sleep 0.3; exit 9");
       const killed = await shell("while :; do sleep 0.05; done");
       const going = await shell("trap 'exit 4' TERM; echo up; while :; do sleep 0.05; done");
@@ -486,7 +486,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await other.exitOf(going.id)).waitStatus).toBe(4 * 256);
     });
 
-    test("an out-of-memory end in the agent's absence is told after its restart", async () => {
+    test("reports an out-of-memory kill that happened while the agent was down", async () => {
       const limits = { cpuMillis: 500, cpuHard: false, memoryBytes: 32 * 1024 * 1024 };
       const spec = await shell("sleep 0.5; x=$(head -c 200000000 /dev/zero | tr '\\0' 'x')", { limits });
       await launchInKilledAgent(given.plan(), [spec]);
@@ -496,7 +496,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect((await other.exitOf(spec.id)).outOfMemory).toBe(true);
     });
 
-    test("a stopped runtime reports nothing more", async () => {
+    test("a stopped runtime reports no more exits", async () => {
       const spec = await shell("while [ ! -e go ]; do sleep 0.05; done");
       const first = await restart();
       await first.runtime.launch(spec);
@@ -508,7 +508,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(first.exits).toEqual([]);
     });
 
-    test("remove leaves the sandbox and nothing else, and may be repeated", async () => {
+    test("remove is idempotent and keeps only the sandbox", async () => {
       const spec = await shell("echo kept");
       await run(spec);
       expect(await watched.runtime.list()).toContain(spec.id);
@@ -519,7 +519,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await readOutput(spec, "stdout")).toBe("kept\n");
     });
 
-    test("remove of a running container ends it", async () => {
+    test("remove kills a running container", async () => {
       const spec = await shell("trap '' TERM; while :; do sleep 1; done");
       const { pid } = await watched.runtime.launch(spec);
       await watched.runtime.remove(spec.id);
@@ -527,7 +527,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(await watched.runtime.list()).toEqual([]);
     });
 
-    test("50 short containers at once all report their own exit", async () => {
+    test("reports the exits of 50 concurrent short-lived containers", async () => {
       const specs = await Promise.all(Array.from({ length: 50 }, (_, i) => shell(`echo ${i}; exit ${i}`)));
       await Promise.all(specs.map((spec) => watched.runtime.launch(spec)));
       for (const [i, spec] of specs.entries()) {
@@ -539,7 +539,10 @@ export function describeRuntime(given: ConformanceCase): void {
   });
 }
 
-/** Launches the containers from another process and ends that with SIGKILL. @returns their process ids */
+/**
+ * Launches the containers from a child process, then kills that process with SIGKILL.
+ * @returns the containers' pids
+ */
 async function launchInKilledAgent(plan: RuntimePlan, specs: readonly ContainerSpec[]): Promise<number[]> {
   const file = join(import.meta.dirname, "agent-child.ts");
   const child = spawn(process.execPath, [file, JSON.stringify(plan), JSON.stringify(specs)], {
@@ -552,7 +555,7 @@ async function launchInKilledAgent(plan: RuntimePlan, specs: readonly ContainerS
   return JSON.parse(String(output)) as number[];
 }
 
-/** How many live processes of the machine have the text in their command line. */
+/** Counts the processes whose command line contains the text. */
 async function processesWith(text: string): Promise<number> {
   const names = (await readdir("/proc")).filter((name) => /^\d+$/.test(name));
   const lines = await Promise.all(

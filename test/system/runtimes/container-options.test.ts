@@ -1,4 +1,4 @@
-// What tasks ask of their container, from Mesos' messages to what a program in a real container sees.
+// Tests container options end to end, from the Mesos messages to what a program in a real container sees.
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ const common = { directory: join(directory, "daemon"), tracer: silentTracer, clo
 let daemon: ContainerdDaemon;
 let watched: Watched;
 
-/** Of a maker whose devices do no harm. */
+/** A CDI spec with harmless fake devices. */
 const CDI_FILE = `
 cdiVersion: 0.5.0
 kind: example.com/gpu
@@ -84,7 +84,7 @@ interface Outcome {
   readonly sandbox: string;
 }
 
-/** As an agent would have it. */
+/** Builds the container spec the way an agent does. */
 async function specOf(
   command: CommandInfo,
   container: ContainerInfo,
@@ -152,10 +152,10 @@ const mesos = (more: Partial<ContainerInfo> = {}, image = plain): ContainerInfo 
   ...more,
 });
 
-/** As the agent gives them. */
+/** A GPU assignment as the agent makes it. */
 const GPU = { wished: 1, devices: ["example.com/gpu=0"] };
 
-test("docker's parameters do what they do with docker", async () => {
+test("Docker parameters behave as they do in Docker", async () => {
   const data = join(directory, "not there yet/data");
   const container = docker({
     label: "MESOS_TASK_ID=t",
@@ -192,19 +192,19 @@ test("docker's parameters do what they do with docker", async () => {
   expect((await stat(data)).isDirectory()).toBe(true);
 });
 
-test("an image's entry point, command and folder are used by Mesos' table, and by docker's", async () => {
+test("an image's entrypoint, command and working directory follow the Mesos and Docker rules", async () => {
   const words = async (command: CommandInfo, container: ContainerInfo) =>
     (await run(command, container)).output.trim();
   expect(await words({ shell: false }, mesos({}, withEntry))).toBe("entry command");
   expect(await words({ shell: false, arguments: ["a", "b"] }, mesos({}, withEntry))).toBe("entry a b");
   expect(await words({ value: "pwd" }, mesos({}, withEntry))).toBe("/srv/app");
-  // Without an entry point Mesos keeps the first word of the image's command, docker none.
+  // Without an entrypoint, Mesos keeps the first element of the image's command and Docker keeps none.
   expect(await words({ shell: false, arguments: ["-c", "echo mesos"] }, mesos())).toBe("mesos");
   expect(await words({ shell: false, arguments: ["echo", "docker"] }, docker({}))).toBe("docker");
   expect(await words({ shell: false, arguments: ["x"] }, docker({ entrypoint: "/bin/echo" }))).toBe("x");
 });
 
-test("volumes of the host, of the sandbox, of images, and secrets", async () => {
+test("mounts host, sandbox, image and secret volumes", async () => {
   const host = join(directory, "host");
   await mkdir(host);
   await writeFile(join(host, "file"), "of the host\n");
@@ -229,7 +229,7 @@ test("volumes of the host, of the sandbox, of images, and secrets", async () => 
   ];
   const variables = [{ name: "KEY", type: "SECRET", secret } as const];
   const command = { value: script.join("\n"), environment: { variables }, user: "nobody" };
-  // Another user than the agent's reads the secret, and writes where the host lets it.
+  // The task runs as a different user than the agent, and needs write access to the host directory.
   await chmod(host, 0o777);
   const { output, sandbox } = await run(command, container);
   expect(output.split("\n")).toEqual([
@@ -237,13 +237,13 @@ test("volumes of the host, of the sandbox, of images, and secrets", async () => 
   ]);
   expect(await readFile(join(host, "new"), "utf8")).toBe("new\n");
   expect(await readFile(join(sandbox, "own/cache/x"), "utf8")).toBe("kept\n");
-  // What is left in the sandbox, which others may read, is the empty place of the secret.
+  // Other users can read the sandbox, so only the secret's empty mount point may remain there.
   expect(await readFile(join(sandbox, "key"), "utf8")).toBe("");
   const kept = await readdir(join(directory, "books"));
   expect(kept.filter((name) => name.endsWith(".files"))).toEqual([]);
 });
 
-test("devices: by the files of their makers, and those that the operator allows", async () => {
+test("exposes CDI devices and allowlisted devices", async () => {
   const folders = [join(directory, "cdi")];
   expect(await cdiGpus(folders)).toEqual({ gpus: ["example.com/gpu=0", "example.com/gpu=1"], faults: [] });
   const script = "ls /dev/gpu* /dev/allowed /usr/lib/gpu; echo $GPU $DRIVER; cat /dev/gpu0 | wc -c";
@@ -256,7 +256,7 @@ test("devices: by the files of their makers, and those that the operator allows"
   await expect(run({ value: "true" }, docker({ device: "example.com/gpu=7" }))).rejects.toThrow("gpu=7");
 });
 
-test("a container that runs is shown further GPUs, and no longer those that it has given back", async () => {
+test("adds GPUs to a running container and removes released ones", async () => {
   const names = ["example.com/gpu=0", "example.com/gpu=1"];
   const script = [
     "ls /dev/gpu*; echo $DRIVER; mknod own c 1 5 2>/dev/null || echo cannot make one",
@@ -278,7 +278,7 @@ test("a container that runs is shown further GPUs, and no longer those that it h
   expect((await output()).split("\n")).toEqual(["/dev/gpu0", "550", "cannot make one", "3", "/dev/gpu1", ""]);
 });
 
-test("containers of a pod have shared memory together, and nobody else has it", async () => {
+test("containers of a pod share a private IPC namespace and /dev/shm", async () => {
   const pod = newContainerId();
   const script = (name: string, other: string) =>
     `touch /dev/shm/${name}; until [ -e /dev/shm/${other} ]; do sleep 0.05; done; readlink /proc/self/ns/ipc`;
@@ -297,7 +297,7 @@ test("containers of a pod have shared memory together, and nobody else has it", 
   expect(await readdir(join(directory, "books"))).not.toContain(expect.stringContaining(pod));
 });
 
-test("capabilities, filters of system calls and namespaces", async () => {
+test("applies capabilities, seccomp profiles and namespace options", async () => {
   const common = { value: "unshare -m true && echo may; mkdir /x && echo made; readlink /proc/self/ns/pid" };
   const lines = async (container: ContainerInfo, command: CommandInfo = common) =>
     (await run(command, container)).output.trim().split("\n");
@@ -315,7 +315,7 @@ test("capabilities, filters of system calls and namespaces", async () => {
   ]);
 });
 
-test("a program finds the limits of its container where it looks for those of its machine", async () => {
+test("exposes the container's limits read-only under /sys/fs/cgroup", async () => {
   const script = [
     "for file in memory/memory.limit_in_bytes memory.max; do cd /sys/fs/cgroup; [ -e $file ] || continue",
     "cat $file; (echo 1 >$file) 2>/dev/null || echo read-only; done",

@@ -57,7 +57,7 @@ describe("containerd", () => {
   });
   afterAll(() => room.remove());
 
-  test("images that no container has are pruned, and come back when they are needed", async () => {
+  test("prunes unused images and imports them again on demand", async () => {
     const first = await startWatched(makeRuntime(plan()));
     const spec = await room.spec({ image, argv: ["/bin/sh", "-c", "exec sleep 1000"] });
     await first.runtime.launch(spec);
@@ -84,7 +84,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("mounts volumes at absolute paths too, and for reading only where that is asked for", async () => {
+  test("mounts volumes at absolute paths and read-only", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const source = join(room.directory, "volume");
     await mkdir(source);
@@ -106,7 +106,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("output that the disk does not take is counted, and the container goes on", async () => {
+  test("counts output that is dropped on a full disk and keeps the container running", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const script = "head -c 3000000 /dev/zero; echo more >&2; exit 5";
     const spec = await room.spec({ image, argv: ["/bin/sh", "-c", script] });
@@ -125,7 +125,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("a missing image or archive is refused with its name, and nothing is left", async () => {
+  test("rejects a missing image or archive by name and leaks nothing", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const registry = createServer((_request, response) => void response.writeHead(404).end());
     await once(registry.listen(0, "127.0.0.1"), "listening");
@@ -145,7 +145,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("an archive that is none is refused and says why", async () => {
+  test("rejects an invalid archive and names it", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const spec = await room.spec({ image: "/etc/passwd", argv: ["true"] });
     await expect(watched.runtime.launch(spec)).rejects.toMatchObject({
@@ -155,7 +155,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("more containers than one message holds are listed", async () => {
+  test("lists containers that exceed the size of one message", async () => {
     const { address } = daemon;
     const books = join(room.directory, "many");
     const registries = { hostsFolder: "/none", dockerConfig: null };
@@ -170,7 +170,7 @@ describe("containerd", () => {
     session.connection.close();
   });
 
-  test("without a containerd the failure says what to do", async () => {
+  test("suggests how to install containerd if it is unavailable", async () => {
     const runtime = createContainerdRuntime({ ...common, address: "/no/such/containerd.sock" });
     await expect(runtime.start(() => undefined)).rejects.toMatchObject({
       code: "unavailable",
@@ -178,11 +178,11 @@ describe("containerd", () => {
     });
   });
 
-  test("a daemon that is left running in its folder is taken over", async () => {
+  test("reuses a daemon that is already running in its directory", async () => {
     expect((await startContainerd(common)).pid).toBe(daemon.pid);
   });
 
-  test("exits while containerd itself is down are reported once it is back", async () => {
+  test("reports exits that happened while containerd was down", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const script = (code: number) => `while [ ! -e go ]; do sleep 0.05; done; exit ${code}`;
     const specs = await Promise.all(
@@ -212,7 +212,7 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
-  test("an exit while containerd and the agent are both down is told to the next agent", async () => {
+  test("reports an exit that happened while both containerd and the agent were down", async () => {
     const before = await startWatched(makeRuntime(plan()));
     const words = "while [ ! -e go ]; do sleep 0.05; done; exit 3";
     const spec = await room.spec({ image, argv: ["/bin/sh", "-c", words] });
@@ -233,7 +233,10 @@ describe("containerd", () => {
   });
 });
 
-/** As containerd from 1.7 on, which cannot be installed here, does when it starts and finds a shim whose container has ended. */
+/**
+ * Emulates containerd 1.7 and later, which at startup deletes the shim of an exited container. That version cannot be
+ * installed here.
+ */
 async function forget(id: string, shim: number): Promise<void> {
   const bundle = join(common.directory, "state/io.containerd.runtime.v2.task/tepui", id);
   process.kill(shim, "SIGKILL");
@@ -242,8 +245,8 @@ async function forget(id: string, shim: number): Promise<void> {
 }
 
 /**
- * Behaviour of a runc that cannot be installed here: from 1.2 on it ignores `--all` of `kill`. The daemon of these tests and
- * its shims find this one first.
+ * Emulates runc 1.2 and later, which ignores `kill --all` and cannot be installed here. The wrapper comes first in the
+ * PATH of the daemon and its shims.
  */
 async function standInForNewerRunc(folder: string): Promise<void> {
   const { stdout } = await run("/bin/sh", ["-c", "PATH=$PATH:/usr/sbin:/sbin command -v runc"]);

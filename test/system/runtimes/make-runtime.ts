@@ -1,4 +1,4 @@
-// Makes a runtime from values that fit on a command line, so that a child process can make the same one.
+// Creates a runtime from serializable values, so that a child process can create the same one.
 import type { Runtime, RuntimeName } from "../../../src/agents/runtime.ts";
 import { createContainerdRuntime } from "../../../src/agents/runtimes/containerd/containerd-runtime.ts";
 import type { Isolation } from "../../../src/agents/runtimes/containerd/isolation.ts";
@@ -9,7 +9,7 @@ import { realClock } from "./support.ts";
 export interface RuntimePlan {
   readonly name: RuntimeName;
   readonly directory: string;
-  /** Socket of the containerd; empty for the process runtime. */
+  /** The containerd socket. Empty for the process runtime. */
   readonly address: string;
   readonly isolation?: Isolation;
 }

@@ -15,7 +15,7 @@ describeRuntime({
   otherUser: { name: "nobody", uid: 65534 },
 });
 
-test("the end of a task whose shim was killed is seen, by the agent that launched it and by the next one", async () => {
+test("detects the exit of a task whose shim was killed, with and without an agent restart", async () => {
   const room = await makeRoom();
   const plan = { name: "process", directory: join(room.directory, "books"), address: "" } as const;
   const specs = await Promise.all([1, 2].map(() => room.spec({ argv: ["sleep", "600"] })));
@@ -36,7 +36,7 @@ test("the end of a task whose shim was killed is seen, by the agent that launche
   await room.remove();
 });
 
-test("tasks and commands in them heed SIGINT and SIGPIPE, though shells that ignore these begin them", async () => {
+test("tasks and exec commands get default SIGINT and SIGPIPE handling, although the launching shell ignores them", async () => {
   const room = await makeRoom();
   const plan = { name: "process", directory: join(room.directory, "books"), address: "" } as const;
   const { runtime, exitOf } = await startWatched(makeRuntime(plan));

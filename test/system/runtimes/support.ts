@@ -1,4 +1,4 @@
-// What the runtime tests share: a real clock, a sandbox, waiting for an exit, and reading what a task wrote.
+// Helpers for the runtime tests: a real clock, sandboxes, exit tracking and task output.
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -52,7 +52,7 @@ export function readOutput(spec: ContainerSpec, name: "stdout" | "stderr"): Prom
   return readFile(join(spec.sandbox, name), "utf8");
 }
 
-/** A started runtime with the exits that its handler got. */
+/** A started runtime and the exits that it has reported. */
 export interface Watched {
   readonly runtime: Runtime;
   readonly exits: ContainerExit[];
@@ -76,7 +76,7 @@ export async function startWatched(runtime: Runtime): Promise<Watched> {
   return { runtime, exits, exitOf };
 }
 
-/** Waits for something that will become true; the test's own timeout is the limit. */
+/** Polls until the condition holds. Only the test's timeout limits the wait. */
 export async function eventually(condition: () => Promise<boolean> | boolean): Promise<void> {
   while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 20));
 }

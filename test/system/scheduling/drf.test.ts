@@ -1,6 +1,5 @@
-// The example of the DRF paper (Ghodsi et al., NSDI 2011, section 4.1) on a real cluster: 9 CPUs and 18 GB; tasks of A
-// take 1 CPU and 4 GB each, those of B 3 CPUs and 1 GB. It ends with 3 tasks of A and 2 of B: two thirds each of what
-// they take most of.
+// Runs the example from the DRF paper (Ghodsi et al., NSDI 2011, section 4.1) on 9 CPUs and 18 GB. A's tasks need 1 CPU
+// and 4 GB, and B's need 3 CPUs and 1 GB. The result must be 3 tasks of A and 2 of B, a dominant share of 2/3 each.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, type Offer, type TaskRequest, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -8,7 +7,7 @@ import { amount } from "../../support/hand-scheduler.ts";
 
 const TOTAL = { cpus: 9, mem: 18 * 1024 };
 const DEMANDS = { A: { cpus: 1, mem: 4 * 1024 }, B: { cpus: 3, mem: 1024 } } as const;
-/** In which further tasks would have been launched, if there were to be any: offers come every second. Milliseconds. */
+/** Long enough to notice any further launch, because offers are sent every second. */
 const QUIET_MS = 2_500;
 
 let cluster: TestCluster;
@@ -21,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => cluster.destroy());
 
 test.each([
-  ["each in a role of its own", { A: "analytics", B: "web" }],
+  ["in separate roles", { A: "analytics", B: "web" }],
   ["both in one role", { A: "shared", B: "shared" }],
 ])("3 tasks of A, 2 of B: %s", async (_, roles) => {
   let begun = false;
@@ -45,10 +44,10 @@ test.each([
   expect(await allocatedByRole()).toMatchObject(ofRoles);
 
   await Promise.all([a, b].map(({ framework }) => framework.stop({ teardown: true })));
-  await eventually("the tasks to be gone", async () => (await usedOfAgent()).cpus === 0);
+  await eventually("the tasks to terminate", async () => (await usedOfAgent()).cpus === 0);
 });
 
-/** Launches one endless task on every offer that one fits on, and gives back the rest at once. */
+/** Launches one long-running task on every offer that fits, and returns the remainder immediately. */
 class Greedy {
   readonly framework: Framework;
   readonly running = new Set<string>();
@@ -93,7 +92,7 @@ interface Amounts {
   readonly mem: number;
 }
 
-/** Dominant shares of what /state says is used. */
+/** Computes the dominant shares from the used resources in /state. */
 async function sharesByFramework(): Promise<Record<string, number>> {
   const state = await getJson(`http://${cluster.apis[0]}/state`);
   const { frameworks } = state as { frameworks: { name: string; used_resources: Amounts }[] };

@@ -1,5 +1,5 @@
-// Offer constraints on a real cluster, over plain HTTP: a framework is offered the agents that it wants and no others,
-// `tepui why` says what keeps the others from it, an update takes effect, and a new leader knows it from the log.
+// Tests offer constraints over plain HTTP: filtering of offers, the explanation in `tepui why`, updates, and
+// persistence across a failover.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { type Running, startTepui, tepui } from "../../support/tepui.ts";
@@ -53,7 +53,7 @@ const inRack = (regex: string) => ({
   },
 });
 
-test("offers are of agents that satisfy the constraints, before and after an update", async () => {
+test("offers only agents that satisfy the constraints, before and after an update", async () => {
   const leader = await cluster.leader();
   const port = Number(leader.api.split(":").at(-1));
   const headers = { "Content-Type": "application/json", Accept: "application/json" };

@@ -1,6 +1,6 @@
-// A master's settings about offers are facts of its log: what `tepui why` says of a moment from the data directory is what
-// the leader said then, word for word, and `tepui whatif` under the recorded settings finds no difference. Nothing here is
-// as by default, so that a tool that assumed defaults would say something else.
+// The allocation policy is recorded in the log, so offline `tepui why` must match the leader's live report exactly, and
+// `tepui whatif` with the same settings must find no difference. All settings are non-default, to catch a tool that
+// assumes defaults.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -47,7 +47,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true });
 });
 
-test("why and whatif go by the settings on record", async () => {
+test("why and whatif use the recorded policy", async () => {
   const leader = await cluster.leader();
   const takes = new Framework({ masters: cluster.apis, name: "takes", roles: ["eng"] });
   const launched: string[] = [];
@@ -60,7 +60,7 @@ test("why and whatif go by the settings on record", async () => {
   const asked = [await whyWhenQuiet("takes"), await whyWhenQuiet("refuses")];
   expect(reasonsOf(asked[1])).toEqual(["below-minimum", "below-minimum"]);
   await writeFile(hosts, "elsewhere.example\n");
-  const unlisted = await eventually("the list of hosts to be read again", async () => {
+  const unlisted = await eventually("the host allowlist to be reloaded", async () => {
     const report = await whyWhenQuiet("refuses");
     return reasonsOf(report).every((reason) => reason === "not-whitelisted") ? report : undefined;
   });
@@ -89,7 +89,7 @@ test("why and whatif go by the settings on record", async () => {
   expect(other).toEqual(baseline);
 });
 
-/** A task that leaves less of the agent than the least that is offered. */
+/** Launches tasks that leave less than the minimum allocatable resources on their agent. */
 async function launch(framework: Framework, offers: readonly Offer[], launched: string[]): Promise<void> {
   for (const offer of offers) {
     const id = `t${launched.length}`;
@@ -100,9 +100,9 @@ async function launch(framework: Framework, offers: readonly Offer[], launched: 
   }
 }
 
-/** An answer of the leader between two entries of its log. */
+/** Returns a report that the leader produced while its commit index did not change. */
 function whyWhenQuiet(name: string): Promise<Report> {
-  return eventually("a quiet moment", async () => {
+  return eventually("a report with no concurrent commit", async () => {
     const leader = await cluster.leader();
     const before = await statusOf(leader);
     await new Promise((resolve) => setTimeout(resolve, 20));

@@ -1,5 +1,5 @@
-// Optimistic offers on real masters: one framework hoards the only agent; with --optimistic-offers-after another is shown
-// it, launches, and the hoarder gets a RESCIND and for its late ACCEPT TASK_LOST.
+// One framework hoards the only agent. With --optimistic-offers-after, another framework is offered the same resources
+// and launches. The hoarder gets a RESCIND, and TASK_LOST for its late ACCEPT.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
@@ -59,7 +59,7 @@ function accept(offer: Json, taskId: string): Json {
   return { type: "ACCEPT", accept: { offer_ids: [offer.id], operations, filters: { refuse_seconds: 0 } } };
 }
 
-test("a framework that hoards starves nobody, and what it accepts too late is lost", async () => {
+test("a hoarding framework does not starve others, and its late launch is lost", async () => {
   const { api } = await cluster.leader();
   const hoarder = await subscribe(api, "hoarder");
   const [held] = (await hoarder.stream.nextOf("OFFERS")).offers.offers;

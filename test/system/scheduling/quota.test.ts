@@ -1,5 +1,5 @@
-// Quotas on a real cluster: greedy frameworks of two roles never have more than the limits of their roles, also while limits
-// are set and lowered and the leader is killed; and what another role is guaranteed is there when it comes.
+// Greedy frameworks must never exceed their role's quota limit, even while limits change and the leader is killed.
+// Another role's guarantee must stay available.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Framework, type Offer, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -23,27 +23,27 @@ interface Role {
   readonly quota?: { readonly consumed?: { readonly cpus?: number } };
 }
 
-/** CPUs that the roles consumed when somebody looked, with the limits that may have been in force then. */
+/** Samples the CPUs that each role consumes and checks them against the limits that may be in effect. */
 class Watch {
   readonly problems: string[] = [];
   looks = 0;
-  /** By role. While a call that lowers a limit is on its way the higher one counts. */
+  /** By role. While an update is in flight, the higher limit applies. */
   readonly limits = new Map<string, number>();
   last = new Map<string, number>();
 
-  /** What is above a limit, because it was lowered, only falls. */
+  /** Consumption above a lowered limit may only decrease. */
   look(consumed: ReadonlyMap<string, number>): void {
     this.looks++;
     for (const [role, limit] of this.limits) {
       const cpus = consumed.get(role) ?? 0;
       const most = Math.max(limit, this.last.get(role) ?? 0);
-      if (cpus > most) this.problems.push(`${role} has ${cpus} of ${limit}, before ${this.last.get(role)}`);
+      if (cpus > most) this.problems.push(`${role} consumes ${cpus} with a limit of ${limit}; previously ${this.last.get(role)}`);
     }
     this.last = new Map(consumed);
   }
 }
 
-test("a role with a limit never has more, and one with a guarantee gets it, whoever leads", async () => {
+test("enforces quota limits and guarantees across leader failovers", async () => {
   const watch = new Watch();
   await setLimit(watch, "web", 2);
   await setLimit(watch, "batch", 1.5);
@@ -79,7 +79,7 @@ test("a role with a limit never has more, and one with a guarantee gets it, whoe
   expect(watch.looks).toBeGreaterThan(20);
 });
 
-/** Takes whatever it is offered for tasks of two seconds. */
+/** Fills every offer with two-second tasks. */
 function greedyFramework(name: string, role: string): Framework {
   const framework = new Framework({
     masters: cluster.apis,
@@ -95,7 +95,7 @@ function greedyFramework(name: string, role: string): Framework {
         const id = `${name}-t${launched++}`;
         return taskInfo(id, { id, cpus: TASK_CPUS, mem: 16, command: "sleep 2" }, offer);
       });
-      // An ACCEPT that is lost with its leader costs nothing: the offers are gone with it.
+      // An ACCEPT lost in a failover is harmless, because its offers are lost too.
       const done = framework.accept([offer], [{ type: "LAUNCH", launch: { task_infos } }], 0.1);
       done.catch(() => undefined);
     }
@@ -114,7 +114,7 @@ async function watchRoles(watch: Watch, watching: { readonly isOver: boolean }):
   }
 }
 
-/** As whoever leads says it; without a leader there is an error. */
+/** Reads the consumption from the leader. Throws if there is no leader. */
 async function consumed(watch: Watch): Promise<ReadonlyMap<string, number>> {
   const leader = await cluster.leader();
   const { roles } = (await getJson(`http://${leader.api}/roles`)) as { readonly roles: readonly Role[] };
@@ -125,7 +125,7 @@ async function consumed(watch: Watch): Promise<ReadonlyMap<string, number>> {
 
 function consumes(watch: Watch, role: string, isRight: (cpus: number) => boolean): Promise<unknown> {
   return eventually(
-    `what ${role} consumes to be right`,
+    `the expected consumption of ${role}`,
     async () => {
       const cpus = (await consumed(watch)).get(role) ?? 0;
       return isRight(cpus) ? true : undefined;
@@ -146,7 +146,7 @@ function setGuarantee(role: string): Promise<unknown> {
   return updateQuota({ role, guarantees: { cpus: { value: GUARANTEED_CPUS } } });
 }
 
-/** Again until it is answered: there may be no leader for a moment, and to set a quota twice is to set it once. */
+/** Retries until it succeeds, because there may briefly be no leader. The call is idempotent. */
 function updateQuota(quota: object): Promise<unknown> {
   const call = { type: "UPDATE_QUOTA", update_quota: { force: true, quota_configs: [quota] } };
   return eventually("a quota to be set", async () => {

@@ -1,5 +1,5 @@
-// A real master in one region with an agent in another: only a framework that is aware of regions is offered it, `tepui
-// why` says so to the other, and an agent without a domain waits outside.
+// Tests fault domains. An agent in a remote region is offered only to region-aware frameworks, `tepui why` explains
+// this, and an agent without a domain is rejected.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -30,7 +30,7 @@ afterAll(async () => {
   await cluster.destroy();
 });
 
-test("an agent in another region runs tasks of frameworks that are aware of regions, and of no others", async () => {
+test("offers an agent in a remote region only to region-aware frameworks", async () => {
   const unaware = new HandScheduler(cluster, { name: "unaware" });
   await unaware.start();
   const why = await tepui(["why", "unaware", "--master", cluster.apis.join(",")]);
@@ -48,7 +48,7 @@ test("an agent in another region runs tasks of frameworks that are aware of regi
   await unaware.stop();
 });
 
-test("an agent without a domain is not admitted where one is required, and goes on trying", async () => {
+test("rejects an agent without a required domain, and the agent keeps retrying", async () => {
   const words = ["agent", "--master", cluster.apis.join(","), "--port", "0", "--log-level", "debug"];
   stranger = startTepui([
     ...words,
@@ -59,7 +59,7 @@ test("an agent without a domain is not admitted where one is required, and goes 
   ]);
   const closings = () => stranger?.stderr().match(/master lost/g)?.length ?? 0;
   await eventually(
-    "it to be sent away twice",
+    "the agent to be rejected twice",
     () => closings() > 1,
     undefined,
     () => stranger?.stderr() ?? "",

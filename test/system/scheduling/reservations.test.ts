@@ -1,5 +1,4 @@
-// Reservations on a real cluster: made and used in one ACCEPT, still there when the task has ended, and undone by an
-// operator.
+// Tests dynamic reservations on a real cluster.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
@@ -21,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.destroy());
 
-test("what a framework reserves runs its task, stays reserved after it, and is an operator's to take back", async () => {
+test("a reservation is usable in the same ACCEPT, outlives the task, and can be unreserved by an operator", async () => {
   const scheduler = new HandScheduler(cluster, { name: "reserving", roles: ["db"] });
   const offers = new Promise<Parameters<HandScheduler["framework"]["accept"]>[0]>((resolve) =>
     scheduler.framework.on("offers", resolve),
@@ -55,7 +54,7 @@ test("what a framework reserves runs its task, stays reserved after it, and is a
     body: JSON.stringify(call),
   });
   expect([answer.status, await answer.text()]).toEqual([202, ""]);
-  await eventually("nothing to be reserved", async () => Object.keys(await reserved()).length === 0);
+  await eventually("the reservation to be released", async () => Object.keys(await reserved()).length === 0);
   expect(scheduler.errors).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-// `tepui whatif` on a recorded member's log: tables, a picture, JSON, and what to do about wrong words.
+// Tests `tepui whatif` on a recorded log: tables, SVG chart, JSON and usage errors.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 afterAll(() => rm(folder, { recursive: true }));
 
-test("a recorded log under plain DRF: tables, assumptions and a picture", async () => {
+test("replays a recorded log under plain DRF and prints tables, assumptions and a chart", async () => {
   const file = join(folder, "shares.svg");
   const words = ["whatif", "--log", LOG, "--from", "140", "--to", "520", "--policy", "drf"];
   const { stdout, stderr, code } = await tepui([...words, "--svg", file]);
@@ -36,7 +36,7 @@ test("a recorded log under plain DRF: tables, assumptions and a picture", async 
   expect(report.until).toBeGreaterThan(report.from);
 });
 
-test("what is asked wrongly says what to do", async () => {
+test("explains invalid arguments", async () => {
   const told = async (...words: string[]) => {
     const { stderr, code } = await tepui(["whatif", ...words]);
     expect(code).toBe(1);

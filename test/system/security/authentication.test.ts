@@ -1,4 +1,4 @@
-// A closed cluster of real processes: who does not say who it is gets nothing, and an executor is good for itself alone.
+// Tests authentication on a secured cluster of real processes.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-test("strangers get 401 for every row of the tables that is not open", async () => {
+test("returns 401 to unauthenticated clients on every non-public route and call", async () => {
   const master = `http://${cluster.apis[0]}`;
   const agent = `http://${agentApi()}`;
   const asked: (readonly [string, Promise<Response>])[] = [
@@ -74,7 +74,7 @@ test("strangers get 401 for every row of the tables that is not open", async () 
   ]);
 });
 
-test("an executor's token opens its own container and nothing else", async () => {
+test("an executor's token is valid only for that executor", async () => {
   const framework = new Framework({ masters: cluster.apis, name: "own executors" });
   const offers = new Promise<Offer>((resolve) =>
     framework.on("offers", ([offer]) => offer && resolve(offer)),
@@ -114,7 +114,7 @@ test("an executor's token opens its own container and nothing else", async () =>
   await framework.stop({ teardown: true });
 });
 
-test("a token does what its role allows until it is revoked, and the log says who did what", async () => {
+test("a token has its role's permissions until it is revoked, and the log records the principal", async () => {
   const run = async (words: string, env: Readonly<Record<string, string>> = ADMIN) =>
     await tepui([...words.split(" "), "--master", cluster.apis[0] ?? ""], { env });
   const token = (await run("tokens create vera --role viewer")).stdout.trim();

@@ -1,4 +1,4 @@
-// Two teams on a secured cluster: each may launch only what its rules allow, and no route shows it the other's work.
+// Two teams on a secured cluster: each may launch only what its ACLs allow, and no route exposes the other's work.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
-/** In the bank's names, commands, output and store. No response to another user may contain it. */
+/** Appears in the bank team's names, commands, output and store. No response to another user may contain it. */
 const MARKER = "hushhush";
 const USERS = {
   admin: "admin",
@@ -144,7 +144,7 @@ test("services and jobs need run_tasks for their user, and the path of each secr
   ).toBe(201);
 });
 
-test("the audit log names the user behind a change, and no refused request", async () => {
+test("the audit log records the user behind a change and omits rejected requests", async () => {
   const { stdout } = await cli("admin", "state");
   expect(stdout).toContain("kim changed service /shop/new (via services)");
   expect(stdout).toContain("kim defined job /shop/a (via services)");
@@ -158,7 +158,7 @@ test("the audit log names the user behind a change, and no refused request", asy
   expect((await cli("admin", "why", bankTask.id)).stdout).toContain("admin changed service /bank/");
 }, 90_000);
 
-test("a rollback needs what the old version needs", async () => {
+test("a rollback requires the permissions for the old version", async () => {
   const url = `${services}/v2/apps/shop/old`;
   const { version } = JSON.parse((await request("admin", url, "PUT", { cmd: "true", instances: 0 })).text);
   expect((await request("kim", `${url}?force=true`, "PUT", { user: "nobody" })).status).toBe(200);
@@ -195,7 +195,7 @@ test("the operator API's event stream omits another team's tasks", async () => {
   expect(await untilShop("olga", "second")).not.toContain(MARKER);
 }, 90_000);
 
-/** Every row of the route tables that reads, with what lies below the prefixes. */
+/** Returns every read request in the route tables, including the paths under prefix routes. */
 function reads(): readonly (readonly [url: string, call?: object])[] {
   const agent = `http://${cluster.agents[0]?.api}`;
   const views =
@@ -269,7 +269,7 @@ test("the CLI works within a user's paths, and names the rule outside them", asy
   expect((await cli("nina", "service", "ls")).stderr).toContain("the role framework does not have");
 }, 90_000);
 
-test("a token without a role is announced, and a token signs in to the web UI", async () => {
+test("creating a token without a role prints a warning, and a token signs in to the web UI", async () => {
   expect((await cli("admin", "tokens", "create", "x")).stderr).toContain("--role");
   const { stdout, stderr } = await cli("admin", "tokens", "create", "kim", "--role", "framework");
   expect(stderr).toBe("");

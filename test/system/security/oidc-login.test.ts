@@ -1,4 +1,4 @@
-// People sign in with the company's account, at a real OpenID Connect provider.
+// Tests single sign-on against a real OpenID Connect provider.
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -17,7 +17,7 @@ const ACCOUNTS: Record<string, object> = {
 let server: Server;
 let cluster: TestCluster;
 let folder: string;
-/** Who sits at the browser. */
+/** The account that the simulated browser signs in with. */
 let person = "kim";
 
 beforeEach(async () => {
@@ -81,7 +81,7 @@ function providerAt(issuer: string) {
       : void answer(request, response);
 }
 
-/** Follows the provider as a browser does, cookies and all. */
+/** Follows redirects and keeps cookies, like a browser. */
 async function browse(address: string): Promise<string> {
   const cookies = new Map<string, string>();
   let url = address;
@@ -96,19 +96,19 @@ async function browse(address: string): Promise<string> {
     if (next === null) return await answer.text();
     url = new URL(next, url).href;
   }
-  throw new Error(`no end of redirects: ${url}`);
+  throw new Error(`too many redirects: ${url}`);
 }
 
 async function signIn(name: string): Promise<void> {
   person = name;
   const env = { XDG_CONFIG_HOME: join(folder, name), DISPLAY: "" };
   const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? ""], { env });
-  const address = await eventually("an address", async () => /sign in at (\S+)\n/.exec(login.stderr())?.[1]);
+  const address = await eventually("the sign-in URL", async () => /sign in at (\S+)\n/.exec(login.stderr())?.[1]);
   expect(await browse(address)).toContain("close this page");
   expect(await login.ended).toMatchObject({ code: 0 });
 }
 
-test("an account of the provider is a principal, with the role of its group, or a viewer", async () => {
+test("maps an OIDC account to a principal with its group's role, or the viewer role", async () => {
   await signIn("kim");
   await signIn("lou");
   const canI = async (name: string) =>

@@ -1,5 +1,5 @@
-// Real masters with certificates, and what strangers can do at their Raft port: nothing. And what a master says that
-// would open that port to strangers.
+// Tests that the Raft port of masters with certificates rejects unauthenticated peers, and that a master refuses an
+// insecure configuration.
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createConnection, type Socket } from "node:net";
@@ -19,10 +19,10 @@ import { type Running, startTepui, tepui } from "../../support/tepui.ts";
 
 const IDS = ["m1", "m2", "m3"];
 const CLUSTER = "guarded";
-/** Of random bytes, each on a connection of its own. */
+/** The number of connections that send random bytes. */
 const VOLLEYS = 30;
 const ATTEMPTS_MAX = 3;
-/** Between two bytes of one that dawdles. Milliseconds. */
+/** The delay between the bytes of a slow client. */
 const DAWDLE_MS = 200;
 
 interface Status {
@@ -94,7 +94,7 @@ function closed(socket: Socket): Promise<void> {
   return new Promise((resolve) => void socket.once("close", () => resolve()));
 }
 
-/** One byte at a time, until it is cut off. */
+/** Sends one byte at a time until the connection is closed. */
 async function dawdle({ socket, over }: Stranger): Promise<void> {
   const timer = setInterval(() => socket.write(Buffer.from([0])), DAWDLE_MS);
   await over;
@@ -103,7 +103,7 @@ async function dawdle({ socket, over }: Stranger): Promise<void> {
 
 interface Stranger {
   readonly socket: Socket;
-  /** It was closed. */
+  /** Resolves when the socket closes. */
   readonly over: Promise<void>;
 }
 
@@ -118,7 +118,7 @@ async function secure(paths: TlsPaths, address: string): Promise<Stranger> {
   return { socket, over: closed(socket) };
 }
 
-/** What a member that says it is `from` gets to see with this certificate: the reason why it is closed. */
+/** Sends a handshake as member `from` with this certificate, and returns the reason why the connection closed. */
 async function greet(paths: TlsPaths, owner: string, from: string, to: string): Promise<string> {
   const network = createTlsNetwork(lasting(await readTlsFiles(paths, owner, Date.now())), silentTracer);
   const names = { from: asId<MemberId>(from), to: asId<MemberId>(to) };
@@ -132,14 +132,14 @@ async function greet(paths: TlsPaths, owner: string, from: string, to: string): 
   });
 }
 
-test("strangers' bytes change neither leader nor term, and every one of them is closed", async () => {
-  // A machine that is busy with other things may hold an election of its own accord, but not each time.
+test("closes invalid connections without a change of leader or term", async () => {
+  // A busy machine may cause an unrelated election, but not in every attempt.
   const changes: boolean[] = [];
   while (changes.length < ATTEMPTS_MAX && !changes.includes(false)) changes.push(await attack());
   expect(changes).toContain(false);
 });
 
-/** @returns whether another leads afterwards, or in another term */
+/** @returns whether the leader or the term changed */
 async function attack(): Promise<boolean> {
   const before = await leader();
   const address = raftOf(before.self);
@@ -160,7 +160,7 @@ async function attack(): Promise<boolean> {
   return after.self !== before.self || after.term !== before.term;
 }
 
-test("a certificate speaks for its own member only", async () => {
+test("a certificate authenticates only its own member", async () => {
   const { self } = await leader();
   const [liar = "", other = ""] = IDS.filter((id) => id !== self);
   expect(await greet(certificateOf(liar), liar, other, self)).toBe("closed by the peer");
@@ -169,7 +169,7 @@ test("a certificate speaks for its own member only", async () => {
   expect(again.self).toBe(self);
 });
 
-test("a master with another's certificate, or without one beyond this machine, does not start", async () => {
+test("a master refuses to start with another member's certificate, or on a non-loopback address without one", async () => {
   const start = async (...flags: string[]) => {
     const data = ["--data-dir", join(folder, "none"), "--id", "x", "--log-level", "error"];
     const { code, stderr } = await tepui(["master", ...data, ...flags]);

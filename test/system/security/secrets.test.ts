@@ -1,4 +1,4 @@
-// Secrets on a cluster with authentication: tasks get them, and no file or response of the masters holds them.
+// Tests secrets on a secured cluster: tasks receive them, and no master file or response contains them.
 import { execFile } from "node:child_process";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,7 +43,7 @@ async function file(name: string, content: string): Promise<string> {
   return join(directory, name);
 }
 
-/** Of all files below a directory of the cluster. */
+/** Concatenates all files under a directory of the cluster. */
 async function contentsOf(name: string): Promise<string> {
   const entries = await readdir(join(cluster.dataDirectory, name), { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
@@ -145,7 +145,7 @@ test("no value is in the master's files, the debug logs, /state or an export of 
   expect(forms.filter((form) => all.includes(form))).toEqual([]);
 }, 60_000);
 
-test("a secret comes from standard input, and is removed", async () => {
+test("sets a secret from stdin and removes it", async () => {
   const [program = "", ...before] = TEPUI_COMMAND;
   const flags = ["--services", cluster.services?.api ?? "", "--master", cluster.apis.join()];
   const setting = promisify(execFile)(program, [...before, "secret", "set", "shop/piped", ...flags]);
@@ -178,7 +178,7 @@ test("a job gets its secret by reference", async () => {
 
 test("the agent's work directory keeps the secrets of running tasks only", async () => {
   await eventually(
-    "the finished task's secret to go",
+    "the finished task's secret to be deleted",
     async () => !(await contentsOf("a1")).includes(BY_VALUE),
   );
   expect(await contentsOf("a1")).toContain(BY_REFERENCE);

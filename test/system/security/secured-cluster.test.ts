@@ -126,7 +126,7 @@ test("the manual's rules keep two teams apart, and the audit log names who delet
   expect(await run("tepui state", cluster.admin)).toContain("kim deleted service /shop/cart");
 });
 
-test("a machine that falls silent is named as the cause, and stays listed", async () => {
+test("an unreachable machine is reported as the cause and stays listed", async () => {
   const { leader } = JSON.parse(await run("tepui members list --json"));
   // The leader and its connections to the other agents stay, so only missed pings can reveal the loss.
   const { hostname } = present(
@@ -154,7 +154,7 @@ test("a machine that falls silent is named as the cause, and stays listed", asyn
   );
 });
 
-test("commands and the services go on when the leader's machine falls silent", async () => {
+test("the CLI and the services keep working when the leader's machine becomes unreachable", async () => {
   const { leader } = JSON.parse(await run("tepui members list --json"));
   const { hostname, address } = present(cluster.servers[Number(leader.slice(1)) - 1], "the leader's machine");
   // As behind a router: packets to the machine vanish, and no ARP failure reports it.

@@ -1,4 +1,4 @@
-// Three masters and an agent, closed to strangers, by what `tepui setup` makes for their machines.
+// Starts a secured cluster of three masters and an agent from the output of `tepui setup`.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -48,20 +48,20 @@ function start(what: string, name: string, dataFlag: string): void {
   running.push(startTepui(words, { cwd: join(folder, "trial", name) }));
 }
 
-/** As its unit file says, but for what is another here than on machines of their own. */
+/** Starts the services as in their unit file, but with a local address and port. */
 function startServices(port: number): void {
   const own = { TEPUI_CA: "ca.pem", TEPUI_CERT: "services.pem", TEPUI_KEY: "services.key" };
   const words = ["services", "--config", "services.json", "--listen", "127.0.0.1", "--port", String(port)];
   running.push(startTepui(words, { cwd: join(folder, "trial", "m1"), env: own }));
 }
 
-/** As a shell reads them. */
+/** Parses the `export` lines of a shell file. */
 async function variablesIn(file: string): Promise<Readonly<Record<string, string>>> {
   const lines = (await readFile(file, "utf8")).matchAll(/^export (\w+)='(.*)'$/gm);
   return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
 }
 
-test("the cluster runs what its admin asks for, and answers nobody else", async () => {
+test("the cluster serves its admin and rejects unauthenticated clients", async () => {
   await eventually("the agent", async () => {
     const { code, stdout } = await tepui(["agents", "list", "--json"], { env: admin });
     return code === 0 && JSON.parse(stdout).length === 1;
@@ -80,7 +80,7 @@ test("the cluster runs what its admin asks for, and answers nobody else", async 
   });
 });
 
-test("its services are those of its admin, too, and nobody else's", async () => {
+test("the services serve the admin and reject unauthenticated clients", async () => {
   const words = ["service", "run", "--name", "web", "--cpus", "0.1", "exec sleep 600"];
   expect(await tepui(words, { env: admin })).toMatchObject({ code: 0 });
   const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...stranger } = admin;
@@ -94,7 +94,7 @@ test("its services are those of its admin, too, and nobody else's", async () => 
   });
 });
 
-test("a machine with a master and an agent has a folder for each", async () => {
+test("a machine with a master and an agent gets a directory for each", async () => {
   const unit = await readFile(join(folder, "trial", "a1", "tepui-agent.service"), "utf8");
   expect(unit).toContain("WorkingDirectory=/etc/tepui-agent\n");
   const alone = await setup("--agents", "10.0.0.9");
@@ -104,7 +104,7 @@ test("a machine with a master and an agent has a folder for each", async () => {
   expect(both.stdout).toContain("systemctl enable --now /etc/tepui-master/tepui-master.service");
 });
 
-test("further machines get certificates of the same authorities; what is there stays", async () => {
+test("added machines get certificates from the same CAs, and existing files are unchanged", async () => {
   const before = await readFile(join(folder, "trial", "m1", "tls.pem"), "utf8");
   const more = await setup("--masters", "m4=10.0.0.4", "--agents", "[fd00::5]");
   expect(more).toMatchObject({

@@ -1,4 +1,4 @@
-// HTTPS on the ports of a master and an agent, with certificates of an authority that Tepui makes itself.
+// Tests HTTPS on a master and an agent, with certificates from Tepui's own CA.
 import { once } from "node:events";
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { type IncomingMessage, request as requestPlain } from "node:http";
@@ -59,7 +59,7 @@ async function certify(): Promise<void> {
   }
 }
 
-/** As somebody who has the authority's certificate and one of her own. */
+/** Runs the CLI with the CA certificate and kim's client certificate. */
 function asKim(...words: string[]): Promise<Ended> {
   const env = { TEPUI_CA: file("ca.pem"), TEPUI_CERT: file("kim.pem"), TEPUI_KEY: file("kim.key") };
   return tepui([...words, "--master", master], { env });
@@ -91,7 +91,7 @@ function serialNumber(): Promise<string | undefined> {
   });
 }
 
-test("an invited agent gets a certificate of its own, and joins", async () => {
+test("an invited agent gets its own certificate and joins", async () => {
   const invited = await eventually("an invitation", async () => {
     const { code, stdout } = await asKim("agents", "invite");
     return code === 0 && stdout.trim().split(" ").slice(1);
@@ -105,14 +105,14 @@ test("an invited agent gets a certificate of its own, and joins", async () => {
   expect((await ask(`https://127.0.0.1:${port + 1}/version`)).status).toBe(200);
 });
 
-test("without credentials or a certificate there is a 401, on masters and agents", async () => {
+test("masters and agents return 401 without credentials or a certificate", async () => {
   for (const url of [`https://${master}/state`, `https://127.0.0.1:${port + 1}/state`]) {
     expect((await ask(url)).status).toBe(401);
     expect((await ask(url, "GET", kim)).status).toBe(200);
   }
 });
 
-test("who speaks plain HTTP is told so, but executors, which know nothing else", async () => {
+test("rejects plain HTTP with a hint, except on the executor API", async () => {
   for (const at of [port, port + 1]) {
     const answer = await ask(`http://127.0.0.1:${at}/version`);
     expect(answer).toMatchObject({ status: 400, text: expect.stringContaining("HTTPS") });
@@ -121,14 +121,14 @@ test("who speaks plain HTTP is told so, but executors, which know nothing else",
   expect(text).not.toContain("HTTPS");
 });
 
-test("whoever has a certificate runs commands, and others are told what is missing", async () => {
+test("a client with a certificate can run commands, and one without gets a hint", async () => {
   const run = await asKim("run", "--cpus", "0.1", "echo by TLS");
   expect(run).toMatchObject({ code: 0, stdout: "by TLS\n" });
   const unaware = await tepui(["state", "--master", master]);
   expect(unaware).toMatchObject({ code: 1, stderr: expect.stringContaining("TEPUI_CA") });
 });
 
-test("a certificate that is revoked is taken by nobody any more, on open connections neither", async () => {
+test("a revoked certificate is rejected everywhere, including on open connections", async () => {
   const lost = await issue(authority, { name: "lost", role: "admin", hosts: [] }, Date.now());
   const agent = `https://127.0.0.1:${port + 1}/state`;
   expect((await ask(agent, "GET", lost)).status).toBe(200);
@@ -138,13 +138,13 @@ test("a certificate that is revoked is taken by nobody any more, on open connect
   expect(await asKim("certificates", "revoke", "lost")).toMatchObject({ code: 0 });
   await ended;
   expect((await ask(`https://${master}/state`, "GET", lost)).status).toBe(401);
-  await eventually("the agent to hear of it", async () => (await ask(agent, "GET", lost)).status === 401);
+  await eventually("the agent to reject the certificate", async () => (await ask(agent, "GET", lost)).status === 401);
   const { stdout } = await asKim("certificates", "list");
   expect(stdout).toMatch(/lost +admin .*revoked/);
   expect(stdout).toMatch(/kim +admin .*valid/);
 });
 
-/** To the events of operators, until the master ends it. */
+/** Subscribes to the operator event stream. */
 async function subscribe(as: KeyPair, agent: Agent): Promise<IncomingMessage> {
   const headers = { "Content-Type": "application/json", Accept: "application/json" };
   const options = { ...as, ca: authority.cert, method: "POST", headers, agent };
@@ -156,7 +156,7 @@ async function subscribe(as: KeyPair, agent: Agent): Promise<IncomingMessage> {
   return answer;
 }
 
-test("an agent's id is for its own certificate, until an operator lets another one take it over", async () => {
+test("an agent id is bound to its certificate until an operator releases it", async () => {
   const [, joined] = running;
   joined?.child.kill("SIGTERM");
   await joined?.ended;
@@ -169,12 +169,12 @@ test("an agent's id is for its own certificate, until an operator lets another o
   await writeFile(file("other.key"), other.key);
   const tls = ["--tls-cert", file("other.pem"), "--tls-key", file("other.key"), "--tls-ca", file("ca.pem")];
   const own = ["--port", String(port + 1), "--runtime", "process", "--work-dir", file("a1")];
-  // A secret says who calls; the certificate says which agent it is all the same.
+  // The credential authenticates the principal, but the certificate still identifies the agent.
   const known = ["--credential", file("credential"), "--listen", "127.0.0.1"];
   const stranger = startTepui(["agent", "--master", master, ...known, ...tls, ...own]);
   running.push(stranger);
   const advice = /with the certificate of agent:other\..* tepui agents release (\S+?)[\s"]/;
-  const id = await eventually("the refusal", async () => advice.exec(stranger.stderr())?.[1]);
+  const id = await eventually("the rejection", async () => advice.exec(stranger.stderr())?.[1]);
   expect(await asKim("agents", "release", id)).toMatchObject({ code: 0 });
   await eventually("the agent", async () => {
     const { stdout } = await asKim("agents", "list", "--json");
@@ -182,7 +182,7 @@ test("an agent's id is for its own certificate, until an operator lets another o
   });
 });
 
-test("a login remembers the cluster's authority", async () => {
+test("login saves the cluster's CA certificate", async () => {
   const env = { XDG_CONFIG_HOME: folder };
   const inside = ["sh", "-c", 'printf secret | "$0" "$@"'];
   const login = ["login", "ci", "--master", master];
@@ -195,13 +195,13 @@ test("a login remembers the cluster's authority", async () => {
   });
 });
 
-test("a renewed certificate is taken up without a restart", async () => {
+test("reloads a renewed certificate without a restart", async () => {
   const before = await serialNumber();
   await certify();
   await eventually("the new certificate", async () => (await serialNumber()) !== before);
 });
 
-test("a master ends though connections are open on which nothing was said", async () => {
+test("a master shuts down despite open connections that have sent nothing", async () => {
   const silent = createConnection({ host: "127.0.0.1", port });
   await once(silent, "connect");
   const done = createConnection({ host: "127.0.0.1", port });

@@ -1,4 +1,4 @@
-// Mutual TLS between members over real sockets: who may connect, and that nobody else's bytes reach a handler.
+// Tests mutual TLS between members over real sockets. Data from an unauthenticated peer must never reach a handler.
 import { mkdtemp, rm } from "node:fs/promises";
 import { createConnection, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -31,7 +31,7 @@ async function networkOf(paths: TlsPaths, member: string): Promise<Network> {
 
 interface Server {
   readonly listener: Listener;
-  /** What its handlers were told. */
+  /** The events that the handlers received. */
   readonly seen: string[];
 }
 
@@ -47,7 +47,7 @@ async function server(): Promise<Server> {
   return { listener, seen };
 }
 
-/** Dials, says hello, and tells how it went; an accepted connection is closed by us when `until` holds. */
+/** Connects, sends "hello" and returns the outcome. Closes an accepted connection once `until` holds. */
 async function dial(network: Network, address: string, until: () => boolean): Promise<string> {
   return new Promise((resolve) => {
     let names: readonly string[] | undefined;
@@ -71,7 +71,7 @@ async function dial(network: Network, address: string, until: () => boolean): Pr
   });
 }
 
-test("members of one authority connect, and each knows the other's names", async () => {
+test("members with the same CA connect and see each other's names", async () => {
   const { listener, seen } = await server();
   const outcome = await dial(await networkOf(m2, "m2"), listener.address, () => seen.includes("hello"));
   expect(outcome).toBe("open to m1");
@@ -79,19 +79,19 @@ test("members of one authority connect, and each knows the other's names", async
   await listener.close();
 });
 
-test("a certificate of another authority opens nothing, on either side", async () => {
+test("both sides reject a certificate from another CA", async () => {
   const { listener, seen } = await server();
   const stranger = await (await makeAuthority(folder, "stranger")).issue("m2");
   const wholly = await dial(await networkOf(stranger, "m2"), listener.address, () => false);
   expect(wholly).toMatch(/^closed: .*(certificate|issuer)/);
-  // It trusts our authority, but its own certificate is not signed by it.
+  // This peer trusts the cluster's CA, but its own certificate is from another.
   const half = await networkOf({ ...stranger, ca: m1.ca }, "m2");
   expect(await dial(half, listener.address, () => false)).toMatch(/^closed: /);
   expect(seen).toEqual([]);
   await listener.close();
 });
 
-test("whoever has no certificate, or speaks no TLS 1.3, or no TLS at all, is closed and reaches nobody", async () => {
+test("closes connections without a certificate, without TLS 1.3 or without TLS", async () => {
   const { listener, seen } = await server();
   const { host, port } = parseAddress(listener.address);
   const closed = (socket: Socket): Promise<void> => {
@@ -113,7 +113,7 @@ test("whoever has no certificate, or speaks no TLS 1.3, or no TLS at all, is clo
   await listener.close();
 });
 
-test("files that do not fit each other or the member are refused with what is wrong", async () => {
+test("rejects mismatched, unreadable or expired TLS files with the reason", async () => {
   const read = (paths: Partial<TlsPaths>, member = "m1", nowMs = Date.now()) =>
     readTlsFiles({ ...m1, ...paths }, member, nowMs);
   await expect(read({}, "m3")).rejects.toThrow(/certificate of m1, not of this member: "m3" must be/);
@@ -123,7 +123,7 @@ test("files that do not fit each other or the member are refused with what is wr
   await expect(read({}, "m1", Date.now() + 365 * 86_400_000)).rejects.toThrow(/has expired/);
 });
 
-test("names are read to the letter: what stands in quotes is nobody's", () => {
+test("ignores names that are embedded in quoted or nested certificate fields", () => {
   const names = namesOf({
     subject: "C=XX\nCN=host\nOU=CN=m9",
     subjectAltName: 'DNS:"x, DNS:m1, y", DNS:m2, IP Address:10.0.0.1, URI:DNS:m3',

@@ -1,4 +1,4 @@
-// Who speaks with the services: people by `tepui service`, and a client that was made for Marathon.
+// Tests the services with two clients: `tepui service` and a third-party Marathon client.
 import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,12 +15,12 @@ beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1, hasServices: true });
   const { api } = await cluster.ready();
   service = (command, ...words) => tepui(["service", command ?? "", "--master", api, ...words]);
-  await eventually("the services to be found", async () => (await service("ls")).code === 0);
+  await eventually("the services to be discovered", async () => (await service("ls")).code === 0);
 });
 
 afterAll(() => cluster?.destroy());
 
-test("tepui service runs an app, changes it by a file, leads it back and ends it", async () => {
+test("tepui service runs, updates, rolls back and deletes an app", async () => {
   const small = ["--cpus", "0.1", "--mem", "32"];
   const run = await service("run", "--name", "web", "-n", "2", ...small, "--", "sleep 1000");
   expect(run).toMatchObject({ code: 0, stdout: "/web is running\n" });
@@ -36,21 +36,21 @@ test("tepui service runs an app, changes it by a file, leads it back and ends it
   expect(await service("rm", "web")).toMatchObject({ code: 0, stdout: "/web is deleted\n" });
 });
 
-test("tepui why knows a service and a job that wait by their names, before they have any task", async () => {
+test("tepui why finds a pending service or job by name before it has any task", async () => {
   const { api, name } = await cluster.leader();
   expect((await service("run", "--name", "huge", "--cpus", "50", "-d", "--", "true")).code).toBe(0);
   await tepui(["job", "run", "--master", api, "--name", "heavy", "--mem", "9999", "-d", "--", "true"]);
   const first = async (...words: readonly string[]) =>
     (await tepui(["why", "--master", api, ...words])).stdout.split("\n")[1];
   const reason = "  insufficient resources: no agent has 50 CPUs; the largest has 4";
-  await eventually("the service to wait", async () => (await first("huge")) === reason);
+  await eventually("the service to be pending", async () => (await first("huge")) === reason);
   expect(await first("/huge", "--data-dir", join(cluster.dataDirectory, name))).toBe(reason);
   expect(await first("heavy")).toBe(
     "  insufficient resources: no agent has 9999 MB of memory; the largest has 1024",
   );
   await service("run", "--name", "many", "--cpus", "3", "-n", "2", "-d", "--", "sleep 1000");
   const full = "  insufficient resources: no agent has 3 CPUs free; the most is 1";
-  await eventually("one of two to wait", async () => (await first("many")) === full);
+  await eventually("one of two instances to be pending", async () => (await first("many")) === full);
   await service("rm", "many");
   const onPage = await getJson(`http://${api}/tepui/v1/history/why?subject=huge&brief=true`);
   expect(onPage).toMatchObject([
@@ -63,7 +63,7 @@ test("tepui why knows a service and a job that wait by their names, before they 
   expect(await first("huge", "--at", at)).toBe(reason);
 });
 
-test("Debian's python3-marathon creates, updates, scales, leads back and deletes, and hears of it", async () => {
+test("Debian's python3-marathon creates, updates, scales, rolls back and deletes an app, and receives events", async () => {
   await ensurePrograms(["/usr/lib/python3/dist-packages/marathon"]);
   const script = join(import.meta.dirname, "python_marathon.py");
   const url = `http://${cluster.services?.api}`;
@@ -79,7 +79,7 @@ test("Debian's python3-marathon creates, updates, scales, leads back and deletes
   });
 });
 
-test("tepui ingress leads from a port of the agent to instances at any ports of theirs", async () => {
+test("tepui ingress forwards an agent port to instances on dynamic ports", async () => {
   const { api } = await cluster.leader();
   const words = ["ingress", "--everywhere", "--listen", "127.0.0.1", "--master", api];
   expect(await tepui(words)).toMatchObject({ code: 0, stdout: "/ingress is running\n" });
@@ -89,7 +89,7 @@ test("tepui ingress leads from a port of the agent to instances at any ports of 
   const run = await service("run", "--name", "site", "-n", "2", ...publish, "--", server);
   expect(run).toMatchObject({ code: 0 });
   const ports = new Set<string>();
-  await eventually("both to answer", async () => {
+  await eventually("both instances to respond", async () => {
     const answer = await fetch(`http://127.0.0.1:${port}`, { headers: { Connection: "close" } });
     ports.add(await answer.text());
     return ports.size === 2;

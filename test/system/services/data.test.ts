@@ -1,4 +1,4 @@
-// A service's data survives every command that does not say to delete it, and a rollback skips broken versions.
+// A service's data survives every command that does not explicitly delete it, and a rollback skips broken versions.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -56,7 +56,7 @@ function seenBy(version: string): Promise<string> {
   return eventually(`version ${version}`, async () => (await readFile(file, "utf8")) || undefined);
 }
 
-test("updates that would drop or alter a volume are refused, and update keeps what it does not name", async () => {
+test("rejects updates that would drop or alter a volume, and update keeps unspecified fields", async () => {
   expect(await apply(database("1"))).toMatchObject({ code: 0 });
   const run = await service("run", "--force", "--name", "shop/db", "--role", "shop", "--", "sleep 600");
   expect(run).toMatchObject({ code: 1, stderr: expect.stringContaining("has disk (10 MB) in role shop") });
@@ -104,7 +104,7 @@ test("rm and a group file keep the data for a service with the same name, until 
   await apply(database("4"));
   expect(await seenBy("4")).toBe("4\n");
   expect(await service("rm", "--volumes", "shop/db")).toMatchObject({ code: 0 });
-  await eventually("nothing to be reserved", async () => {
+  await eventually("all reservations to be released", async () => {
     const { slaves } = (await getJson(`http://${cluster.apis[0]}/slaves`)) as {
       slaves: { reserved_resources?: object }[];
     };
@@ -139,7 +139,7 @@ test("rm does not wait for another service of the same stuck deployment", async 
   });
 });
 
-test("a misspelled volumes field is named, and exec finds a service by its path", async () => {
+test("reports a misspelled volumes field, and exec finds a service by its path", async () => {
   const store = { ...database("typo"), id: "/shop/store" };
   expect(await apply(store)).toMatchObject({ code: 0 });
   const { volumes: volume, type } = store.container;

@@ -1,4 +1,5 @@
-// Definitions of Marathon, Metronome and Chronos on a real cluster: what is returned is accepted, and no input is ignored.
+// Tests Marathon, Metronome and Chronos definitions on a real cluster: they round-trip, and no input is silently
+// ignored.
 
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
@@ -49,7 +50,7 @@ function cli(noun: string, verb: string, ...words: readonly string[]): Promise<E
   ]);
 }
 
-test("a Chronos job is posted back, and runs with the arguments of a request", async () => {
+test("a Chronos job round-trips and runs with the request's arguments", async () => {
   const job = { name: "Echo_1", command: "echo", shell: "true", schedule: "R0//P1D", disk: 0 };
   expect((await call("POST", "/v1/scheduler/iso8601", job)).status).toBe(204);
   const shown = (await call("GET", "/v1/scheduler/job/Echo_1")).json();
@@ -78,7 +79,7 @@ test("a Chronos command that is a URL is downloaded, and runs with Chronos' vari
   );
 });
 
-test("a job named like a service is told how to write its name", async () => {
+test("suggests a valid job name for a service-style path", async () => {
   expect(await cli("job", "run", "--name", "shop/once", "--", "true")).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("shop.once"),
@@ -95,7 +96,7 @@ test("--cron follows crontab and prints the next runs; the API follows Metronome
   expect([put.json().schedules[0].id, next.getUTCDay(), next.getUTCDate() <= 7]).toEqual(["s", 1, true]);
 });
 
-test("apps, pods and groups are accepted as they are returned, and stay the same", async () => {
+test("apps, pods and groups round-trip unchanged", async () => {
   const one = fc.constantFrom;
   const apps = fc.record(
     {
@@ -142,7 +143,7 @@ test("apps, pods and groups are accepted as they are returned, and stay the same
   expect((await call("PUT", "/v2/groups/g0?force=true", withoutApps)).text).toContain("would delete /g0/app");
 });
 
-test("Marathon's API names the input that it does not apply", async () => {
+test("Marathon's API reports input that it does not apply", async () => {
   const app = { id: "/w", cmd: "true", instances: 0 };
   expect((await call("POST", "/v2/apps?dryRun=true", app)).status).toBe(400);
   expect((await call("POST", "/v2/apps?force=yes", app)).text).toContain("force must be true or false");

@@ -192,14 +192,14 @@ test("a pending job has the same placement causes", async () => {
   expect(await cli("why", "batch")).toMatch(/^Job batch: 0 running\.\n {2}quota: role small [^\n]*\n$/);
 });
 
-test("a job whose last run failed says so", async () => {
+test("reports a job's failed last run", async () => {
   await cli("job", "run", "--name", "broken", "--", "exit 3");
   expect(await cli("why", "broken")).toMatch(
     /^Job broken: 0 running\.\n {2}last run failed: [^\n]*status 3[^\n]*\n$/,
   );
 });
 
-test("a lost agent is named as soon as the master notices", async () => {
+test("reports a lost agent as soon as the master notices", async () => {
   for (const name of ["web", "data/db"])
     await diagnosed(name, ({ running, causes }) => running === 1 && causes.length === 0);
   expect(await cli("why", "web")).toBe("Service /web: 1 of 1 running, no problem found.\n");

@@ -1,4 +1,4 @@
-"""Debian's python3-marathon as a script of its users: an app and a group through their lives. Prints what it saw, as JSON."""
+"""Takes an app and a group through their lifecycles with Debian's python3-marathon. Prints the results as JSON."""
 import json
 import sys
 import threading

@@ -1,4 +1,4 @@
-// The store of a real cluster through the SDK, while its leader is killed.
+// Tests the key-value store through the SDK across a leader failover.
 import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -42,7 +42,7 @@ test("two writers lose no change and a watcher misses none while the leader is k
   expect(await a.get("password")).toMatchObject({ value: "sesame", secret: true });
 }, 120_000);
 
-test("a person puts a value, but not over one that was not expected", async () => {
+test("store put --expect rejects a version mismatch", async () => {
   const env = { TEPUI_MASTER: cluster.apis.join(",") };
   const put = (value: string) =>
     tepui(["store", "put", "notes", "greeting", value, "--expect", "0"], { env });
@@ -57,7 +57,7 @@ test("a person puts a value, but not over one that was not expected", async () =
   });
 }, 60_000);
 
-/** Counts on from whatever the other has written, by compare-and-set. */
+/** Increments the shared counter with compare-and-set. */
 async function countTo(store: Store, end: number, counted: (count: number) => void): Promise<void> {
   for (;;) {
     const entry = await store.get("count");
@@ -71,7 +71,7 @@ async function countTo(store: Store, end: number, counted: (count: number) => vo
 async function follow(store: Store, end: number): Promise<Extract<StoreNews, { kind: "changed" }>[]> {
   const changes: Extract<StoreNews, { kind: "changed" }>[] = [];
   for await (const news of store.watch("count", 0)) {
-    if (news.kind !== "changed") throw new Error("a change was forgotten");
+    if (news.kind !== "changed") throw new Error("the watch missed a change");
     changes.push(news);
     if (changes.length === end) break;
   }

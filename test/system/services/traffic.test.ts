@@ -94,7 +94,7 @@ test("the first instance is in neither DNS nor the ingress until it is ready", a
   expect(ingress.stderr()).toContain("ingress.no-instance");
 
   await writeFile(readyFile("1"), "");
-  await eventually("the ingress to reach it", async () => (await versionAt(servicePort)) === "1");
+  await eventually("the ingress to reach version 1", async () => (await versionAt(servicePort)) === "1");
   expect(await srvPorts()).toEqual([await portOf("1")]);
   expect(await resolver.resolve4("web.marathon.mesos")).toEqual(["127.0.0.1"]);
 });
@@ -113,7 +113,7 @@ test("during an update that adds a health check, the old instance gets all traff
   expect(await srvPorts()).toEqual([await portOf("1")]);
 
   await writeFile(readyFile("2"), "");
-  await eventually("the ingress to reach it", async () => (await versionAt(servicePort)) === "2");
+  await eventually("the ingress to reach version 2", async () => (await versionAt(servicePort)) === "2");
   const port = await portOf("2");
-  await eventually("DNS to list it alone", async () => String(await srvPorts()) === String(port));
+  await eventually("DNS to list only the new instance", async () => String(await srvPorts()) === String(port));
 });

@@ -1,5 +1,5 @@
-// A cluster of the version before format 4 becomes one of today's, process by process: frameworks go on launching tasks, the
-// running ones are adopted, and the log rises to the new format when the last old master is gone.
+// A rolling upgrade from the version before log format 4. Frameworks keep launching tasks, running tasks are recovered,
+// and the log format is raised after the last old master stops.
 import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,13 +35,13 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** What is started from now on is of this version. */
+/** Selects the version of the processes that start from now on. */
 async function install(version: string): Promise<void> {
   await symlink(version, join(folder, "next"));
   await rename(join(folder, "next"), join(folder, "installed"));
 }
 
-/** In the order of the log of one master, as its events say. */
+/** Returns the formats in a master's FormatRaised events, in log order. */
 async function formatsOf(master: string): Promise<readonly number[]> {
   const formats: number[] = [];
   for await (const record of effectiveEntries(join(cluster.dataDirectory, master))) {
@@ -52,7 +52,7 @@ async function formatsOf(master: string): Promise<readonly number[]> {
   return formats;
 }
 
-test("masters and the agent are replaced one by one; no task is lost, and the format rises after the last", async () => {
+test("a rolling upgrade loses no task and raises the format after the last master", async () => {
   await scheduler.launch({
     id: "stays",
     cpus: 0.1,
@@ -65,7 +65,7 @@ test("masters and the agent are replaced one by one; no task is lost, and the fo
   const launching = (async () => {
     for (let count = 0; !isOver; count++) {
       const id = `task-${count}`;
-      // A call that breaks off with its leader may have taken effect or not; one that was answered has.
+      // A call interrupted by a failover may or may not have taken effect, so only acknowledged launches count.
       const launch = scheduler.launch({ id, cpus: 0.1, mem: 32, command: "exit 0" });
       await launch.then(
         () => launched.push(id),
@@ -80,13 +80,13 @@ test("masters and the agent are replaced one by one; no task is lost, and the fo
     await master.end("SIGTERM");
     master.start();
     const before = launched.length;
-    await eventually(`${master.name} to be back`, async () => {
+    await eventually(`${master.name} to catch up`, async () => {
       const { appliedIndex, commitIndex } = await statusOf(master);
       return commitIndex > 0 && appliedIndex === commitIndex;
     });
     await eventually("tasks to be launched", () => launched.length > before);
   }
-  await eventually("the format to rise", async () => (await formatsOf("m1")).includes(FORMAT_VERSION));
+  await eventually("the format to be raised", async () => (await formatsOf("m1")).includes(FORMAT_VERSION));
 
   isOver = true;
   await launching;

@@ -46,7 +46,10 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 }, 60_000);
 
-/** Runs a service with a new secret. @returns the master's log as JSON */
+/**
+ * Runs a service with a new secret.
+ * @returns the master's log as JSON
+ */
 async function runWithSecret(name: string): Promise<string> {
   const env = {
     TEPUI_MASTER: cluster.apis.join(),
