@@ -30,8 +30,7 @@ test("recovers frameworks, agents, tasks and history after a restart of all proc
   const logs = await readLogs();
   const index = commonIndex(logs);
   const digests = logs.map((log) => rebuild(log, index));
-  for (const bytes of digests)
-    expect(Buffer.compare(bytes, present(digests[0], "a master's state"))).toBe(0);
+  for (const bytes of digests) expect(Buffer.compare(bytes, present(digests[0], "a master's state"))).toBe(0);
   for (const task of running) expect(await isAlive(task)).toBe(true);
 
   const { dataDirectory, port } = cluster;

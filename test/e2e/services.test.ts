@@ -59,7 +59,10 @@ test("instances survive a restart of the services process, which can then scale 
   const before = await running(3);
   const pid = cluster.services?.pid() ?? 0;
   process.kill(pid, "SIGKILL");
-  await eventually("the services process to restart", () => ![undefined, pid].includes(cluster.services?.pid()));
+  await eventually(
+    "the services process to restart",
+    () => ![undefined, pid].includes(cluster.services?.pid()),
+  );
   expect(await running(3)).toEqual(before);
   await change({ instances: 4 });
   expect(await running(4)).toEqual(expect.arrayContaining([...before]));

@@ -48,7 +48,9 @@ test("logs -f misses no line across an agent restart and exits with the task", a
   const logs = startTepui(["logs", ...master, "-f", "web"]);
   await eventually("the first lines", () => logs.stdout().includes("line 3\n"));
   await agent?.end("SIGKILL");
-  await eventually("the disconnect message", () => logs.stderr().includes("lost the connection to the agent"));
+  await eventually("the disconnect message", () =>
+    logs.stderr().includes("lost the connection to the agent"),
+  );
   agent?.start();
   await eventually("the reconnect message", () => logs.stderr().includes("reconnected to the agent"));
   web.child.kill("SIGINT");

@@ -70,7 +70,11 @@ function expectOrder<State, In, Out>(
   verdict: Verdict<In, Out>,
 ): void {
   if (verdict.ok === false) throw new Error(showWitness(model, verdict.witness));
-  assert.equal(verdict.ok, true, `the linearizability check reached its search limit on ${history.length} operations`);
+  assert.equal(
+    verdict.ok,
+    true,
+    `the linearizability check reached its search limit on ${history.length} operations`,
+  );
 }
 
 /** Verifies checksums, continuity and digests with `tepui log verify`. */
@@ -112,7 +116,8 @@ function checkPromises(logs: readonly MemberLog[], index: number, flags: EndOfCl
   const maybeCleared = named(clears);
   const cleared = named(clears.filter(({ answer }) => answer !== null));
   const set = named(flags.filter(({ input, answer }) => input.kind === "set" && answer !== null));
-  for (const flag of set) if (!maybeCleared.has(flag)) assert(present.has(flag), `${flag} was acknowledged but is missing`);
+  for (const flag of set)
+    if (!maybeCleared.has(flag)) assert(present.has(flag), `${flag} was acknowledged but is missing`);
   for (const flag of cleared) assert(!present.has(flag), `${flag} was cleared but still exists`);
 }
 

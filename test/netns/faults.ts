@@ -38,7 +38,10 @@ export const FAULTS: readonly Fault[] = [
     run: (lab) => partition(lab, (leader, others) => others.map((from) => ({ from, to: leader }))),
   },
   { name: "10% packet loss at all masters", run: lossEverywhere },
-  { name: "the leader and one follower are partitioned, and both reach the third master", run: brokenTriangle },
+  {
+    name: "the leader and one follower are partitioned, and both reach the third master",
+    run: brokenTriangle,
+  },
   { name: "all masters are partitioned from each other", run: noMajority },
   { name: "a follower's link goes down", run: pulledCable },
   { name: "the leader's link goes down", run: pulledLeader },

@@ -20,7 +20,8 @@ export interface Permits {
 }
 
 export async function detectPermits(): Promise<Permits> {
-  if (process.platform !== "linux") return none(`network namespaces need Linux, but this is ${process.platform}`);
+  if (process.platform !== "linux")
+    return none(`network namespaces need Linux, but this is ${process.platform}`);
   if (process.getuid?.() !== 0) return none("network namespaces and mounts need root");
   const lab = `tepui-try-${process.pid}`;
   const folder = await mkdtemp(join(tmpdir(), "tepui-try-"));

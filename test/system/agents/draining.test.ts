@@ -58,7 +58,9 @@ test("a drain survives a failover and an agent restart, and kills every task wit
   await agent?.end("SIGKILL");
   agent?.start();
   leader.start();
-  await eventually("the agent to reregister", async () => (await said("agents", "list")).includes("draining"));
+  await eventually("the agent to reregister", async () =>
+    (await said("agents", "list")).includes("draining"),
+  );
   expect(await said("agents", "drain", id, "--max-grace", "0.5", "--wait", "60")).toMatch(/drained +0/);
   const status = await scheduler.until("deaf", "TASK_KILLED");
   expect(status.reason).toBe("REASON_AGENT_DRAINING");

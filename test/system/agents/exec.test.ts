@@ -99,7 +99,9 @@ test("run -it gives the task a terminal that supports attach and detach and surv
   expect(await second.ended).toBe(0);
   const [agent] = cluster.agents;
   await agent?.end("SIGKILL");
-  await eventually("the disconnect message", () => first.shown().includes("lost the connection to the agent"));
+  await eventually("the disconnect message", () =>
+    first.shown().includes("lost the connection to the agent"),
+  );
   agent?.start();
   await eventually("the final echo", async () => {
     first.type("end\r");

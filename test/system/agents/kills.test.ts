@@ -15,50 +15,53 @@ import { readInAllRuns } from "../../support/sandboxes.ts";
 /** Delays from the launch to the kill, in milliseconds. */
 const MOMENTS = [0, 40, 110, 200, 320];
 
-test.each(["process", "containerd"] as const)("recovers from SIGKILL at any point with the %s runtime", async (kind) => {
-  const directory = await mkdtemp(join(tmpdir(), "tepui-kills-"));
-  const runtime = await chooseRuntime(kind, directory);
-  const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
-  await cluster.ready();
-  const scheduler = new HandScheduler(cluster, { name: `kills ${kind}` });
-  await scheduler.start();
-  const agent = present(cluster.agents[0], "the cluster has an agent");
-  const image = runtime.image === null ? {} : { image: runtime.image };
-
-  for (const moment of MOMENTS) {
-    const command = `echo ran >> runs; sleep 0.05; exit ${moment % 100}`;
-    await scheduler.launch({ id: `t${moment}`, cpus: 0.1, mem: 32, command, ...image });
-    await new Promise((resolve) => setTimeout(resolve, moment));
-    await agent.end("SIGKILL");
-    agent.start();
+test.each(["process", "containerd"] as const)(
+  "recovers from SIGKILL at any point with the %s runtime",
+  async (kind) => {
+    const directory = await mkdtemp(join(tmpdir(), "tepui-kills-"));
+    const runtime = await chooseRuntime(kind, directory);
+    const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
     await cluster.ready();
-  }
+    const scheduler = new HandScheduler(cluster, { name: `kills ${kind}` });
+    await scheduler.start();
+    const agent = present(cluster.agents[0], "the cluster has an agent");
+    const image = runtime.image === null ? {} : { image: runtime.image };
 
-  for (const moment of MOMENTS) {
-    const id = `t${moment}`;
-    const end = await eventually(`${id} to terminate`, () => scheduler.statuses.get(id)?.find(hasEnded));
-    const runs = (await readInAllRuns(cluster, id, "runs")).join("");
-    expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(moment % 100)]);
-  }
-  const address = runtime.agentFlags[3] ?? null;
-  const folder = join(cluster.dataDirectory, agent.name);
-  let left: readonly string[] = [];
-  await eventually(
-    "cleanup to finish",
-    async () => {
-      left = await leftovers(folder, address);
-      return left.length === 0;
-    },
-    undefined,
-    () => left.join("\n"),
-  );
-  await scheduler.stop();
-  await cluster.destroy();
-  // The agent has unregistered.
-  expect(await cgroupFolders(join(folder, "runtime", kind))).toEqual([]);
-  await runtime.close();
-  await rm(directory, { recursive: true, force: true });
-});
+    for (const moment of MOMENTS) {
+      const command = `echo ran >> runs; sleep 0.05; exit ${moment % 100}`;
+      await scheduler.launch({ id: `t${moment}`, cpus: 0.1, mem: 32, command, ...image });
+      await new Promise((resolve) => setTimeout(resolve, moment));
+      await agent.end("SIGKILL");
+      agent.start();
+      await cluster.ready();
+    }
+
+    for (const moment of MOMENTS) {
+      const id = `t${moment}`;
+      const end = await eventually(`${id} to terminate`, () => scheduler.statuses.get(id)?.find(hasEnded));
+      const runs = (await readInAllRuns(cluster, id, "runs")).join("");
+      expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(moment % 100)]);
+    }
+    const address = runtime.agentFlags[3] ?? null;
+    const folder = join(cluster.dataDirectory, agent.name);
+    let left: readonly string[] = [];
+    await eventually(
+      "cleanup to finish",
+      async () => {
+        left = await leftovers(folder, address);
+        return left.length === 0;
+      },
+      undefined,
+      () => left.join("\n"),
+    );
+    await scheduler.stop();
+    await cluster.destroy();
+    // The agent has unregistered.
+    expect(await cgroupFolders(join(folder, "runtime", kind))).toEqual([]);
+    await runtime.close();
+    await rm(directory, { recursive: true, force: true });
+  },
+);
 
 function outcome(code: number): readonly string[] {
   return [code === 0 ? "TASK_FINISHED" : "TASK_FAILED", `Command exited with status ${code}`, "ran\n"];

@@ -31,38 +31,35 @@ for await (const part of answer.body) {
 test.each([
   ["::1", 2],
   ["localhost", 1],
-])(
-  "a cluster at %s runs tasks and executors and advertises usable addresses",
-  async (host, masters) => {
-    cluster = await startTestCluster({ host, masters, agents: 1 });
-    await cluster.ready();
-    const { apis, agents } = cluster;
-    const agent = agents[0]?.api ?? "";
-    // A follower redirects to the leader.
-    for (const api of apis) {
-      const variant = ` HTTP://${api.toUpperCase()}/ `;
-      const run = await tepui([
-        "run",
-        "--master",
-        variant,
-        "--",
-        'echo "$MESOS_AGENT_ENDPOINT $LIBPROCESS_IP"',
-      ]);
-      expect(run).toMatchObject({ code: 0 });
-      const [endpoint = "", ip = ""] = run.stdout.trim().split(" ");
-      expect(endpoint).toBe(host === "::1" ? agent : `127.0.0.1:${agent.split(":")[1]}`);
-      expect(ip).toBe(host === "::1" ? "::1" : "127.0.0.1");
-    }
-    const scheduler = new HandScheduler(cluster, { name: "addresses" });
-    await scheduler.start();
-    const offer = await eventually("an offer", () => scheduler.take(() => true));
-    const { command: _none, ...info } = taskInfo("t", { id: "t", cpus: 0.1, mem: 32, command: "" }, offer);
-    const words = ["node", "--input-type=module", "-e", EXECUTOR];
-    const command = { shell: false, value: process.execPath, arguments: words };
-    const executor = { type: "CUSTOM", executor_id: { value: "e" }, command } as const;
-    const launch = { task_infos: [{ ...info, executor }] };
-    await scheduler.framework.accept([offer], [{ type: "LAUNCH", launch }], 0);
-    await scheduler.until("t", "TASK_FINISHED");
-    await scheduler.stop();
-  },
-);
+])("a cluster at %s runs tasks and executors and advertises usable addresses", async (host, masters) => {
+  cluster = await startTestCluster({ host, masters, agents: 1 });
+  await cluster.ready();
+  const { apis, agents } = cluster;
+  const agent = agents[0]?.api ?? "";
+  // A follower redirects to the leader.
+  for (const api of apis) {
+    const variant = ` HTTP://${api.toUpperCase()}/ `;
+    const run = await tepui([
+      "run",
+      "--master",
+      variant,
+      "--",
+      'echo "$MESOS_AGENT_ENDPOINT $LIBPROCESS_IP"',
+    ]);
+    expect(run).toMatchObject({ code: 0 });
+    const [endpoint = "", ip = ""] = run.stdout.trim().split(" ");
+    expect(endpoint).toBe(host === "::1" ? agent : `127.0.0.1:${agent.split(":")[1]}`);
+    expect(ip).toBe(host === "::1" ? "::1" : "127.0.0.1");
+  }
+  const scheduler = new HandScheduler(cluster, { name: "addresses" });
+  await scheduler.start();
+  const offer = await eventually("an offer", () => scheduler.take(() => true));
+  const { command: _none, ...info } = taskInfo("t", { id: "t", cpus: 0.1, mem: 32, command: "" }, offer);
+  const words = ["node", "--input-type=module", "-e", EXECUTOR];
+  const command = { shell: false, value: process.execPath, arguments: words };
+  const executor = { type: "CUSTOM", executor_id: { value: "e" }, command } as const;
+  const launch = { task_infos: [{ ...info, executor }] };
+  await scheduler.framework.accept([offer], [{ type: "LAUNCH", launch }], 0);
+  await scheduler.until("t", "TASK_FINISHED");
+  await scheduler.stop();
+});

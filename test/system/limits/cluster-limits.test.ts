@@ -1,5 +1,5 @@
-// docs/reference/limits.md holds on a running cluster: what is up to a limit passes, what is above it is refused with its name. And a
-// framework with very many tasks can ask about all of them at once.
+// Checks docs/reference/limits.md on a running cluster: a request at a limit succeeds, and one above it is rejected with
+// the limit's name. Also tests a very large reconciliation.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkLimits } from "../../../scripts/check-limits.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";

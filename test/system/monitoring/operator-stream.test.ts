@@ -25,7 +25,10 @@ test("followers stream the same events as the leader and continue after it is ki
   await runTask("before", [leaders, ...streams], 1);
   expect(typesOf(leaders)).toEqual(expect.arrayContaining(["SUBSCRIBED", "TASK_ADDED", "TASK_UPDATED"]));
   for (const stream of streams) expect(eventsOf(stream)).toEqual(eventsOf(leaders));
-  await eventually("the same events in protobuf", () => eventsOf(packedHere).length === eventsOf(leaders).length);
+  await eventually(
+    "the same events in protobuf",
+    () => eventsOf(packedHere).length === eventsOf(leaders).length,
+  );
   expect(eventsOf(packedHere)).toEqual(eventsOf(packed));
 
   await leader.end("SIGKILL");

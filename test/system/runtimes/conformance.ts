@@ -463,7 +463,7 @@ export function describeRuntime(given: ConformanceCase): void {
       expect(other.exits).toEqual([]);
     });
 
-    test("recovering an unknown container returns \"gone\"", async () => {
+    test('recovering an unknown container returns "gone"', async () => {
       expect(await watched.runtime.recover(newContainerId())).toBe("gone");
     });
 

@@ -37,7 +37,10 @@ class Watch {
     for (const [role, limit] of this.limits) {
       const cpus = consumed.get(role) ?? 0;
       const most = Math.max(limit, this.last.get(role) ?? 0);
-      if (cpus > most) this.problems.push(`${role} consumes ${cpus} with a limit of ${limit}; previously ${this.last.get(role)}`);
+      if (cpus > most)
+        this.problems.push(
+          `${role} consumes ${cpus} with a limit of ${limit}; previously ${this.last.get(role)}`,
+        );
     }
     this.last = new Map(consumed);
   }

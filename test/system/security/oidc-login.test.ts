@@ -103,7 +103,10 @@ async function signIn(name: string): Promise<void> {
   person = name;
   const env = { XDG_CONFIG_HOME: join(folder, name), DISPLAY: "" };
   const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? ""], { env });
-  const address = await eventually("the sign-in URL", async () => /sign in at (\S+)\n/.exec(login.stderr())?.[1]);
+  const address = await eventually(
+    "the sign-in URL",
+    async () => /sign in at (\S+)\n/.exec(login.stderr())?.[1],
+  );
   expect(await browse(address)).toContain("close this page");
   expect(await login.ended).toMatchObject({ code: 0 });
 }

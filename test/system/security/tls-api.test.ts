@@ -138,7 +138,10 @@ test("a revoked certificate is rejected everywhere, including on open connection
   expect(await asKim("certificates", "revoke", "lost")).toMatchObject({ code: 0 });
   await ended;
   expect((await ask(`https://${master}/state`, "GET", lost)).status).toBe(401);
-  await eventually("the agent to reject the certificate", async () => (await ask(agent, "GET", lost)).status === 401);
+  await eventually(
+    "the agent to reject the certificate",
+    async () => (await ask(agent, "GET", lost)).status === 401,
+  );
   const { stdout } = await asKim("certificates", "list");
   expect(stdout).toMatch(/lost +admin .*revoked/);
   expect(stdout).toMatch(/kim +admin .*valid/);

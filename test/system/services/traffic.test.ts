@@ -115,5 +115,8 @@ test("during an update that adds a health check, the old instance gets all traff
   await writeFile(readyFile("2"), "");
   await eventually("the ingress to reach version 2", async () => (await versionAt(servicePort)) === "2");
   const port = await portOf("2");
-  await eventually("DNS to list only the new instance", async () => String(await srvPorts()) === String(port));
+  await eventually(
+    "DNS to list only the new instance",
+    async () => String(await srvPorts()) === String(port),
+  );
 });

@@ -114,7 +114,9 @@ test(
     expect(await definitions()).toMatchObject(before.definitions as object);
     const log = () =>
       present(cluster.servers[0], "a server").run("tepui log cat --json /var/lib/tepui/master");
-    await eventually("the format to be raised", async () => (await log()).includes(`"format":${FORMAT_VERSION}`));
+    await eventually("the format to be raised", async () =>
+      (await log()).includes(`"format":${FORMAT_VERSION}`),
+    );
 
     expect(await run("tepui job logs done")).toContain("done before the upgrade");
     // Either day field matched in that release, so the schedule still runs on several days in a row.
