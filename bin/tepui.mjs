@@ -1,9 +1,9 @@
 #!/bin/sh
 ":" /*
-# The `tepui` command, for two readers. A shell reads this half: it finds a Node and becomes it, with the flags that only
-# count in front of a program, so that whoever started `tepui` has one process, which gets every signal itself and whose
-# exit code is its own. `node tepui.mjs …` reads the other half, below.
-# TEPUI_NODE names another Node than that of the PATH, TEPUI_NODE_FLAGS flags for it; they win over those from here.
+# The `tepui` command. This file is both a shell script and an ES module. The shell part finds a Node binary and execs it with
+# the flags that must precede the script, so `tepui` is a single process that receives every signal and sets its own exit
+# code. `node tepui.mjs …` runs the JavaScript part below.
+# TEPUI_NODE selects a Node binary other than the one on the PATH. TEPUI_NODE_FLAGS adds flags, which override those set here.
 launcher=$(readlink -f -- "$0") || exit
 root=${launcher%/bin/*}
 node=${TEPUI_NODE:-node}
@@ -14,7 +14,7 @@ main=$root/dist/cli/main.js
 compiled=$root/dist/.cache
 flags=
 if [ -e "$root/src/cli/main.ts" ]; then
-  # A checkout: its sources run as they are, which takes a Node that strips types.
+  # In a checkout the sources run directly, which requires a Node with type stripping.
   main=$root/src/cli/main.ts
   compiled=$root/node_modules/.cache/tepui
   if [ "$major" -lt 24 ]; then
@@ -25,9 +25,9 @@ if [ -e "$root/src/cli/main.ts" ]; then
   fi
   flags=--disable-warning=ExperimentalWarning
 fi
-# SIGUSR1 would open Node's debugger. Older ones do not know the flag: src/host/no-debugger.ts. With it Node blocks the
-# signal, which an agent has to hear: should one come before it listens, the debugger that is closed at once is on a random
-# port and says nothing.
+# SIGUSR1 opens Node's debugger. Older versions lack --disable-sigusr1: see src/host/no-debugger.ts. The flag blocks the
+# signal, which an agent must receive. If it arrives before the agent installs its handler, the debugger opens silently on a
+# random port and is closed immediately.
 if [ "$1" = agent ]; then
   flags="$flags --inspect-port=0 --inspect-publish-uid=http"
 elif [ "$major" -ge 24 ]; then
@@ -35,9 +35,9 @@ elif [ "$major" -ge 24 ]; then
 fi
 case $1 in
 master)
-  # Even answers are worth more here than memory and a little CPU time. V8 would shrink the heap after a burst by long
-  # collections, and put what an update needs for a moment among the old, where it stays; and it would let the young
-  # generation grow until moving what lives in it takes tens of milliseconds.
+  # A master trades memory and some CPU time for steady latency. By default V8 shrinks the heap after a burst with long
+  # collections, pretenures the short-lived objects of an update, and grows the young generation until a scavenge takes tens
+  # of milliseconds.
   flags="$flags --no-memory-reducer --no-allocation-site-pretenuring"
   [ "$major" -lt 24 ] || flags="$flags --external-memory-accounted-in-global-limit"
   case $NODE_OPTIONS in
@@ -46,17 +46,16 @@ master)
   esac
   ;;
 agent | run | up) ;;
-# Before 22 Node reads all of these certificates at every start, for 0.15 s; what is left here speaks plain HTTP.
+# Before version 22, Node reads all these certificates at every start, which takes 0.15 s. The other commands use plain HTTP.
 *) [ "$major" -ge 22 ] || unset NODE_EXTRA_CA_CERTS ;;
 esac
-# What V8 made of the modules is kept for the next start, from Node 22 on, which looks whether a module is still the same.
-# In a folder of our own user only: whoever can write there can have us run what he likes, and what root leaves in
-# somebody's checkout is in the way of his `npm ci`.
+# Enable the compile cache (Node 22 and later; Node detects changed modules). Only in a directory that the current user owns:
+# write access to the cache allows code execution, and root-owned files in another user's checkout break `npm ci`.
 [ -n "$NODE_COMPILE_CACHE" ] || [ ! -O "$root" ] || export NODE_COMPILE_CACHE="$compiled"
-given=$TEPUI_NODE_FLAGS
+extra_flags=$TEPUI_NODE_FLAGS
 unset TEPUI_NODE TEPUI_NODE_FLAGS
-# shellcheck disable=SC2086 # flags are words
-exec "$node" $flags $given "$main" "$@"
+# shellcheck disable=SC2086 # the flags must be split
+exec "$node" $flags $extra_flags "$main" "$@"
 */;
 import { existsSync } from "node:fs";
 import { join } from "node:path";

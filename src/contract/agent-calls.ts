@@ -1,23 +1,22 @@
-// The HTTP API of an agent as one table: the calls by their names, how each is read, what it needs and what it answers.
-// Who carries a call out stands in src/agents/edge; whether somebody may have it done can be told from here alone.
+// The agent's HTTP API as a table: each call's request format, required permissions and response format. The handlers
+// are in src/agents/http; authorization needs only this table.
 import type { CallForm, Row } from "./call-rows.ts";
 import * as rows from "./call-rows.ts";
 import type { Permission } from "./permissions.ts";
 import type { AgentCallType, ExecutorCallType } from "./types.ts";
 
-/** The calls that there are. */
 export type AgentCallName = Exclude<AgentCallType, "UNKNOWN">;
 export type ExecutorCallName = Exclude<ExecutorCallType, "UNKNOWN">;
 
 interface AgentRow extends Row {
   /**
-   * What the agent has is shown or changed by it, which is not known as a whole until an agent that was started again has
-   * found its containers. Before that it is a 503.
+   * The call reads or changes agent state, which is incomplete until a restarted agent has recovered its containers.
+   * Until then the response is a 503.
    */
   readonly wantsRecovery?: true;
 }
 
-/** One call of an endpoint that takes messages. */
+/** One call of a message-based endpoint. */
 export interface CallRow<Type extends string> extends CallForm, AgentRow {
   readonly type: Type;
 }
@@ -61,7 +60,7 @@ export const AGENT_CALLS: readonly CallRow<AgentCallName>[] = [
   { ...onContainer(order("PRUNE_IMAGES", ["prune_images"])), part: "optional" },
 ];
 
-/** POST /api/v1/executor: whoever calls has to be the executor that it says it is, which is no permission. */
+/** POST /api/v1/executor. These calls need no permission: the client must authenticate as the executor. */
 export const EXECUTOR_CALLS: readonly CallRow<ExecutorCallName>[] = [
   { ...question("SUBSCRIBE", []), part: "optional", answer: "records" },
   order("UPDATE", []),
@@ -69,10 +68,10 @@ export const EXECUTOR_CALLS: readonly CallRow<ExecutorCallName>[] = [
   { ...order("HEARTBEAT", []), part: "none" },
 ];
 
-/** Older than the calls: a GET of each, also below `/slave(1)`. */
+/** A legacy GET endpoint, also served under `/slave(1)`. */
 export interface PathRow extends AgentRow {
   readonly path: string;
-  /** For everybody: nobody has to say who asks. */
+  /** Requires no authentication. */
   readonly isOpen?: true;
 }
 
@@ -97,7 +96,7 @@ export const AGENT_PATHS = [
   { path: "/files/read", needs: ["access_sandboxes", "access_mesos_logs"] },
   { path: "/files/download", needs: ["access_sandboxes", "access_mesos_logs"] },
   { path: "/files/debug", needs: ["get_endpoints"] },
-  /** What `tepui state` shows of an agent. */
+  /** The agent state that `tepui state` prints. */
   { path: "/tepui/v1/agent/state", needs: ["view_frameworks", "view_executors", "view_tasks"], hides: true },
 ] as const satisfies readonly PathRow[];
 

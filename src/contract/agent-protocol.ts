@@ -1,7 +1,7 @@
-// What an agent and the leading master say to each other: frames on one connection that the agent opens, each frame a
-// msgpack map with a `kind`, but for statuses, which have a form of their own (status-reports.ts). Mesos has no public
-// protocol here, so this one is ours and may change between versions; PROTOCOL_VERSION says which is spoken. Message parts
-// in Mesos' own shape (snake_case) are passed through as they are.
+// The protocol between an agent and the leading master: frames on one connection that the agent opens. Each frame is a
+// msgpack map with a `kind`, except for status frames (status-reports.ts). Mesos has no public protocol here, so this
+// one is specific to Tepui and versioned by PROTOCOL_VERSION. Embedded Mesos messages (snake_case) pass through
+// unchanged.
 import type { EncodedMessage } from "../kernel/encoded.ts";
 import type {
   AgentInfo,
@@ -21,20 +21,20 @@ export const AGENT_CONNECTION_PATH = "/tepui/v1/agent";
 export const AGENT_CONNECTION_UPGRADE = "tepui-agent";
 export { AGENT_FRAME_BYTES_MAX } from "./limits.ts";
 
-/** Tasks in one `run-tasks` frame, and the bytes of their TaskInfos before they are packed. */
+/** Limits of one `run-tasks` frame: the number of tasks, and the bytes of their TaskInfos before packing. */
 export const TASKS_PER_RUN_MAX = 500;
 export const RUN_TASKS_BYTES_MAX = 1024 * 1024;
 
 /** Status updates in one `statuses` frame. */
 export const STATUSES_PER_FRAME_MAX = 100;
-/** A `statuses` frame that is larger breaks the connection: large statuses travel alone. Bytes. */
+/** A larger `statuses` frame closes the connection, so large statuses are sent individually. Bytes. */
 export const STATUSES_FRAME_BYTES_MAX = 1024 * 1024;
 
 export type FromAgent =
   | RegisterAgent
-  /** The next unacknowledged update of a task's stream; sent again until it is acknowledged. */
+  /** The next unacknowledged update of a task's stream. Resent until acknowledged. */
   | ({ readonly kind: "status" } & StatusReport)
-  /** As many `status` frames at once, each of another task; all are committed together. */
+  /** A batch of `status` frames, each for a different task, committed together. */
   | { readonly kind: "statuses"; readonly statuses: readonly StatusReport[] }
   | {
       readonly kind: "executor-message";
@@ -50,7 +50,7 @@ export type FromAgent =
       readonly waitStatus: number;
     }
   | { readonly kind: "pong" }
-  /** The agent stops for good (SIGUSR1): its tasks have been killed. */
+  /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
 export interface StatusReport {
@@ -60,64 +60,67 @@ export interface StatusReport {
 }
 
 /**
- * First frame of every connection. Says all that the agent has, so that master and agent agree after any failure. The
- * master answers with a ping and takes it when the pong has come: from a connection that the agent has given up it
- * would say what is not true any more.
+ * The first frame of every connection. It carries the agent's full state, so that master and agent agree after any
+ * failure. The master responds with a ping and processes the registration only after the pong, because a registration
+ * on a connection that the agent has abandoned may be stale.
  */
 export interface RegisterAgent {
   readonly kind: "register";
   readonly protocolVersion: number;
-  /** As given by an earlier `registered`; absent on the first start. */
+  /** From an earlier `registered`; absent on the first start. */
   readonly agentId?: string;
-  /** Of the agent's process: another connection of the same one takes the place of its last. An older agent has none. */
+  /**
+   * Identifies the agent process: a new connection from the same process replaces the previous one. Older agents omit
+   * it.
+   */
   readonly instance?: string;
-  /** The id was given to an agent on another machine, whose work folder this is: moved, or a copy. */
+  /** The id was assigned on another machine, so the work directory was moved or copied. */
   readonly moved?: boolean;
   /** Resources in Mesos' shape, hostname, port, attributes, domain. `id` is not set. */
   readonly info: AgentInfo;
-  /** Address at which frameworks reach the agent's HTTP side, such as `10.0.0.7`. */
+  /** The address at which frameworks reach the agent's HTTP API, such as `10.0.0.7`. */
   readonly ip?: string;
   readonly version: string;
-  /** So many tasks are taken in one `run-tasks` frame; without it the agent, an older one, takes none. */
+  /** Maximum tasks per `run-tasks` frame. Older agents omit it and do not support that frame. */
   readonly tasksPerRunMax?: number;
-  /** That `volumes` frames are taken; an older agent would break the connection. */
+  /** The agent supports `volumes` frames. Older agents close the connection on one. */
   readonly takesVolumes?: boolean;
-  /** It understands `drain`; an older one does not. */
+  /** The agent supports `drain` frames. */
   readonly drains?: boolean;
-  /** It runs task groups, by `run-group`; an older agent would break the connection. */
+  /** The agent supports `run-group` frames. Older agents close the connection on one. */
   readonly takesGroups?: boolean;
-  /** That `revoked` frames are taken; an older agent would break the connection. */
+  /** The agent supports `revoked` frames. Older agents close the connection on one. */
   readonly takesRevoked?: boolean;
-  /** Tasks not yet terminal and acknowledged, with their last state that was sent or is to be sent. */
+  /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
   readonly tasks: readonly {
     readonly frameworkId: string;
     readonly taskId: string;
     readonly state: TaskState;
   }[];
-  /** Custom executors that are alive. */
+  /** Running custom executors. */
   readonly executors: readonly { readonly frameworkId: string; readonly executor: ExecutorInfo }[];
 }
 
 export type ToAgent =
   /**
-   * No frame in `silenceMsMax` means that the connection is dead. Without `statusesMax` the master, an older one, takes
-   * no `statuses` frames; otherwise up to so many updates in each.
+   * The connection is dead if no frame arrives within `silenceMsMax`. `statusesMax` limits the updates per `statuses`
+   * frame; older masters omit it and do not support that frame.
    */
   | {
       readonly kind: "registered";
       readonly agentId: string;
       readonly silenceMsMax: number;
       readonly statusesMax?: number;
-      /** As in `drain`; without it the agent drains no more. */
+      /** As in the `drain` frame. If absent, the agent stops draining. */
       readonly drain?: DrainOrder;
-      /** Left out if the master answers for none, or is an older one. */
+      /** Absent if the master serves no DNS or is an older release. */
       readonly names?: NamesContact;
     }
   /**
-   * This master does not lead; `leader` is `host:port` of the one that does, if known. Or it leads and does not admit the
-   * agent as things are, for this `reason`: it may try again. If `refused`, that helps only when the agent is set up
-   * otherwise; its tasks are to be left alone. If `twin`, an agent that is there has the id: this one is a copy of it. The
-   * connection is closed.
+   * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
+   * leader's `host:port`, if known), or it rejects the agent for `reason`, and the agent may retry. With `refused`, a
+   * retry can only succeed after the agent is reconfigured; its tasks keep running. With `twin`, a connected agent has
+   * the same id, so this agent is a duplicate.
    */
   | {
       readonly kind: "redirect";
@@ -126,18 +129,18 @@ export type ToAgent =
       readonly refused?: boolean;
       readonly twin?: boolean;
     }
-  /** The agent must not come back under this id; it stops its tasks and ends. */
+  /** The agent must not reregister with this id. It kills its tasks and exits. */
   | { readonly kind: "shutdown"; readonly message: string }
   | RunTask
   | RunTasks
   | RunGroup
-  /** All tasks are to end and no other is taken, until that is said to be over (null). */
+  /** Kill all tasks and accept no new ones, until `order` is null. */
   | { readonly kind: "drain"; readonly order: DrainOrder | null }
   | {
       readonly kind: "kill";
       readonly frameworkId: string;
       readonly taskId: string;
-      /** Overrides the task's own. */
+      /** Overrides the task's kill policy. */
       readonly killPolicy?: KillPolicy;
     }
   | {
@@ -153,28 +156,28 @@ export type ToAgent =
       readonly data: Uint8Array;
     }
   | { readonly kind: "shutdown-executor"; readonly frameworkId: string; readonly executorId: string }
-  /** The framework is gone: its executors and tasks are to be killed, its updates dropped. */
+  /** The framework was removed: kill its executors and tasks, and drop its updates. */
   | { readonly kind: "shutdown-framework"; readonly frameworkId: string }
   | AgentVolumes
-  /** Ids of certificates that hold no more, beside those that were named before. Only to agents that take it. */
+  /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   | { readonly kind: "ping" };
 
 /**
- * All persistent volumes that the agent is to have, said with every registration and whenever one is made or destroyed:
- * a new one gets its directory, one that is not named any more is destroyed with its data. Before the tasks that use
- * them. Only to agents that take it.
+ * All persistent volumes that the agent should have. Sent on every registration and whenever a volume is created or
+ * destroyed, before the tasks that use it. The agent creates a directory for each new volume, and destroys unlisted
+ * volumes with their data. Requires `takesVolumes`.
  */
 export interface AgentVolumes {
   readonly kind: "volumes";
   /**
-   * By which the cluster knows the agent. Under another one it knows nothing of the volumes of before: they are not
-   * destroyed, but nothing of them comes into a new volume.
+   * Identifies the agent's registration. Volumes from another registration are unknown to the cluster: they are not
+   * destroyed, but their data is never reused for a new volume.
    */
   readonly registration: string;
   /**
-   * When they last changed, in the numbers of `since`. A volume that is newer was made by a cluster that has lost what it
-   * did since (it was recovered from an older state): it is not destroyed either.
+   * When the volumes last changed, on the same scale as `since`. A newer volume on the agent means that the cluster was
+   * recovered from an older state; that volume is not destroyed either.
    */
   readonly asOf: number;
   readonly volumes: readonly AgentVolume[];
@@ -182,73 +185,76 @@ export interface AgentVolumes {
 
 /** Role and id are unique on an agent at any time. */
 export interface AgentVolume {
-  /** For which it is reserved, as the innermost of its reservations says. */
+  /** The role of the volume's most refined reservation. */
   readonly role: string;
   /** The persistence id. */
   readonly id: string;
-  /** Tells it from others that had or will have its id: grows with every volume that is made in the cluster. */
+  /** Distinguishes volumes that reuse an id. Increases with every volume created in the cluster. */
   readonly since: number;
-  /** `DiskInfo.source`; null for the agent's work folder. */
+  /** `DiskInfo.source`; null for the agent's work directory. */
   readonly source: { readonly type: string; readonly root: string } | null;
 }
 
-/** Who answers DNS for the names of tasks. */
+/** The DNS servers that resolve task names. */
 export interface NamesContact {
-  /** What these names end with. */
+  /** The DNS domain of task names. */
   readonly domain: string;
-  /** `host:port` of masters, the leading one first. */
+  /** `host:port` of the masters, leader first. */
   readonly servers: readonly string[];
 }
 
-/** As Mesos' DrainConfig. */
+/** Corresponds to Mesos' DrainConfig. */
 export interface DrainOrder {
-  /** No task gets a longer grace than this. */
+  /** Upper bound on each task's kill grace period. */
   readonly maxGracePeriod?: DurationInfo;
-  /** The agent is to be gone afterwards, and its tasks with it. */
+  /** Mark the agent and its tasks as gone after draining. */
   readonly markGone: boolean;
 }
 
-/** Launches one task; an agent that has the task already ignores it, so that a new leader can say it again. */
+/** Launches one task. Idempotent, so a new leader can resend it. */
 export interface RunTask {
   readonly kind: "run";
-  /** With its id. */
+  /** Includes the framework id. */
   readonly framework: FrameworkInfo;
   /** With `command` for a command task, or with `executor` for a custom executor. */
   readonly task: TaskInfo;
-  /** The master could not resolve a secret: the task fails with this message. An older agent refuses the reference. */
+  /**
+   * The master could not resolve a secret, and the task fails with this message. Older agents reject the secret
+   * reference.
+   */
   readonly secretError?: string;
 }
 
-/** As many `run` frames at once, of one framework and role; none of the tasks names an executor. */
+/** A batch of `run` frames for one framework and role. None of the tasks has an executor. */
 export interface RunTasks {
   readonly kind: "run-tasks";
-  /** With its id. */
+  /** Includes the framework id. */
   readonly framework: FrameworkInfo;
-  /** To which the tasks' resources are allocated, where they do not say so. */
+  /** The allocation role for task resources that specify none. */
   readonly role: string;
-  /** TaskInfos, encoded. */
+  /** Encoded TaskInfos. */
   readonly tasks: readonly EncodedMessage[];
 }
 
 /**
- * Launches a task group, all of it or nothing. Said again after a change of leader as `run` is: tasks that the agent
- * has are left alone, and if it has one of them it has had them all. Only to agents that take groups.
+ * Launches a task group atomically. Like `run`, it is resent after a leader change and is idempotent: an agent that has
+ * one of the tasks has received all of them. Requires `takesGroups`.
  */
 export interface RunGroup {
   readonly kind: "run-group";
-  /** With its id. */
+  /** Includes the framework id. */
   readonly framework: FrameworkInfo;
   /**
-   * Of type DEFAULT, without a command, or CUSTOM. With `framework_id`, and the role of the offers in each resource. One that
-   * runs on the agent already under this id takes the group as well: it is the same to the letter.
+   * Of type DEFAULT (without a command) or CUSTOM. Includes `framework_id`, and the offers' role in each resource. If
+   * an executor with this id is already running on the agent, it is identical and receives the group.
    */
   readonly executor: ExecutorInfo;
   /**
-   * It lives already, as far as the master knows. If it has ended meanwhile the tasks are dropped, for
-   * REASON_EXECUTOR_TERMINATED: what a new one would use is not counted as used.
+   * The master believes that the executor is already running. If it has exited, the tasks are dropped with
+   * REASON_EXECUTOR_TERMINATED, because no resources were allocated for a new executor.
    */
   readonly joinsExecutor?: boolean;
-  /** At least one, with the role of the offers in each resource. None names its executor here. */
+  /** At least one, with the offers' role in each resource and without an executor. */
   readonly tasks: readonly TaskInfo[];
   /** As in `run`, for all tasks of the group. */
   readonly secretError?: string;

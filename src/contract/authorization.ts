@@ -1,4 +1,4 @@
-// HTTP's Authorization header, both ways: a principal with its secret (RFC 7617), or a token (RFC 6750).
+// Parses and formats the HTTP Authorization header: Basic (RFC 7617) and Bearer (RFC 6750).
 
 export interface BasicProof {
   readonly kind: "basic";
@@ -13,7 +13,7 @@ export interface BearerProof {
 
 export type Proof = BasicProof | BearerProof;
 
-/** Null where it is in neither form. */
+/** Returns null if the header is neither Basic nor Bearer. */
 export function proofIn(header: string): Proof | null {
   const [, scheme = "", value = ""] = /^\s*(\S+)\s+(\S+)\s*$/.exec(header) ?? [];
   switch (scheme.toLowerCase()) {
@@ -36,7 +36,7 @@ export function headerOf(proof: Proof): string {
   return `Basic ${Buffer.from(`${proof.principal}:${proof.secret}`).toString("base64")}`;
 }
 
-/** What `TEPUI_TOKEN`, or `TEPUI_PRINCIPAL` with `TEPUI_SECRET`, say; undefined where there is nothing. */
+/** Builds the header from `TEPUI_TOKEN`, or from `TEPUI_PRINCIPAL` and `TEPUI_SECRET`. Undefined if neither is set. */
 export function headerFromEnvironment(environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const { TEPUI_TOKEN = "", TEPUI_PRINCIPAL: principal = "", TEPUI_SECRET: secret = "" } = environment;
   const token = TEPUI_TOKEN.trim();
@@ -44,7 +44,7 @@ export function headerFromEnvironment(environment: NodeJS.ProcessEnv = process.e
   return principal === "" ? undefined : headerOf({ kind: "basic", principal, secret });
 }
 
-/** As a header of its own, or none. */
+/** Returns request headers with the Authorization header, if there is one. */
 export function authorizationHeaders(
   header: string | undefined = headerFromEnvironment(),
 ): Readonly<Record<string, string>> {

@@ -1,20 +1,20 @@
-// What one row of a table of calls says, of masters and of agents: how a call is read, what it needs, what it answers.
+// The entry type of the master's and the agent's API tables: request format, required permissions and response format.
 import type { Permission } from "./permissions.ts";
 
 export interface Row {
-  /** Each for the objects of its kind that the call touches. */
+  /** Each permission is checked against the objects of its kind that the call affects. */
   readonly needs: readonly Permission[];
-  /** Objects for which it is missing are left out of the answer; otherwise the whole is refused. */
+  /** Omit unauthorized objects from the response instead of rejecting the request. */
   readonly hides?: true;
 }
 
-/** How one call of an endpoint that takes messages is read and answered. */
+/** The request and response format of one call of a message-based endpoint. */
 export interface CallForm extends Row {
-  /** Whether the field that is called as the call is has to be there. */
+  /** Whether the message field named after the call type is required. */
   readonly part: "needed" | "optional" | "none";
-  /** `records`: the call is the first of a stream of messages, which may go on for as long as the client likes. */
+  /** `records`: the call starts a stream of messages, which stays open until the client closes it. */
   readonly body: "message" | "records";
-  /** `records`: a stream of messages without an end of its own. */
+  /** `records`: an unbounded stream of messages. */
   readonly answer: "message" | "nothing" | "records";
 }
 

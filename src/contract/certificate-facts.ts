@@ -1,11 +1,11 @@
-// What a certificate of the cluster's authority says of its holder, and by what the cluster knows it.
+// Extracts the identity from a certificate issued by the cluster's CA.
 import { createHash, type X509Certificate } from "node:crypto";
 
-/** Its common name is the principal, its organizational unit the role. */
+/** The common name is the principal, and the organizational unit is the role. */
 export interface CertificateFacts {
   /**
-   * Follows from its key and its serial number, which the authority has signed. The bytes as a whole would not do: whoever has the
-   * certificate can write its signature otherwise.
+   * A hash of the public key and the serial number, both signed by the CA. A hash of the whole certificate would not
+   * work, because its holder can re-encode the signature.
    */
   readonly id: string;
   readonly name: string;
@@ -16,9 +16,9 @@ export interface CertificateFacts {
 
 const ID_LENGTH = 16;
 
-/** Null for one without a unit: an authority may sign others than the cluster's callers. */
+/** Returns null if there is no organizational unit: the CA may also sign certificates that identify no client. */
 export function certificateFacts(certificate: X509Certificate): CertificateFacts | null {
-  // The other form of a subject has backslashes before commas and the like.
+  // `certificate.subject` would have backslash escapes.
   const { subject } = certificate.toLegacyObject();
   const name = firstOf(subject?.CN);
   const role = firstOf(subject?.OU);
@@ -26,7 +26,10 @@ export function certificateFacts(certificate: X509Certificate): CertificateFacts
   return { id: certificateId(certificate), name, role, expiresAt: Date.parse(certificate.validTo) };
 }
 
-/** The same of any certificate: one without a unit is a server's, by which nobody is known as a caller. */
+/**
+ * Like `certificateInfo`, but a certificate without an organizational unit gets the role `server`, which identifies no
+ * client.
+ */
 export function factsOfAny(certificate: X509Certificate): CertificateFacts | null {
   const name = firstOf(certificate.toLegacyObject().subject?.CN);
   const facts = certificateFacts(certificate);
@@ -39,7 +42,7 @@ export function certificateId({ publicKey, serialNumber }: X509Certificate): str
   return hash.update(serialNumber).digest("hex").slice(0, ID_LENGTH);
 }
 
-/** A subject may have several of a kind. */
+/** A subject attribute may have several values. */
 function firstOf(names: string | readonly string[] | undefined): string | undefined {
   return typeof names === "string" ? names : names?.[0];
 }

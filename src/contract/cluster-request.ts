@@ -1,4 +1,4 @@
-// Requests to masters and agents: by HTTPS where the cluster's authority is known, else by plain HTTP.
+// The HTTP client for masters and agents. Uses HTTPS if the cluster's CA is configured, otherwise plain HTTP.
 import { readFileSync } from "node:fs";
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type * as Https from "node:https";
@@ -6,23 +6,26 @@ import { createRequire } from "node:module";
 import type { ConnectionOptions } from "node:tls";
 import { request } from "./node-http.ts";
 
-/** PEM. */
+/** Certificates and keys are PEM. */
 export interface Trust {
-  /** The authority that signs the cluster's certificates; those that Node knows if left out. */
+  /** The cluster's CA. Defaults to Node's trusted CAs. */
   readonly ca?: string | Buffer;
-  /** By which the cluster knows who calls. */
+  /** The client certificate. */
   readonly cert?: string | Buffer;
   readonly key?: string | Buffer;
-  /** Beside the authority's signature; Node's own question whether the name is right if left out. */
+  /** Runs in addition to chain verification. Defaults to Node's hostname check. */
   readonly checkServerIdentity?: NonNullable<ConnectionOptions["checkServerIdentity"]>;
 }
 
-/** Loaded for those only who need it: it costs a command a third of its start. */
+/** Loads node:https lazily, because it accounts for a third of a command's startup time. */
 export function https(): typeof Https {
   return createRequire(import.meta.url)("node:https") as typeof Https;
 }
 
-/** What `TEPUI_CA`, `TEPUI_CERT` and `TEPUI_KEY` hold, or the files that they name. @throws Error if there is no such file */
+/**
+ * Reads `TEPUI_CA`, `TEPUI_CERT` and `TEPUI_KEY`, each either PEM text or a file path.
+ * @throws Error if a file cannot be read
+ */
 export function trustFromEnvironment(environment: NodeJS.ProcessEnv = process.env): Trust | null {
   const { TEPUI_CA = "", TEPUI_CERT = "", TEPUI_KEY = "" } = environment;
   if (TEPUI_CA.trim() === "") return null;
@@ -42,7 +45,7 @@ function pemOf(name: string, value: string): string {
   }
 }
 
-/** @param url with `http:` in front, whatever is spoken */
+/** @param url always starts with `http:`, even if HTTPS is used */
 export function requestCluster(
   url: string | URL,
   options: RequestOptions,

@@ -1,5 +1,5 @@
-// Messages to and from the two encodings of the Mesos v1 APIs. Bad input is an error value whose text is the body of the
-// 400 that Mesos answers; a message of our own that does not fit its type is an InvariantError.
+// Encodes and decodes messages in the two encodings of the Mesos v1 APIs. Invalid input returns an error whose text is
+// the body of Mesos' 400 response. Encoding a message that does not match its type throws an InvariantError.
 import { InvariantError } from "../kernel/assert.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { Given } from "./given.ts";
@@ -20,8 +20,8 @@ export function encodeProtobuf<Message>(type: MessageType<Message>, message: Mes
 }
 
 /**
- * The error is `Failed to parse body into Call protobuf`, with the message's own name.
- * @param forms is given the encoded forms of the messages that it asks for
+ * The error is `Failed to parse body into Call protobuf`, with the message type's name.
+ * @param forms collects the encoded bytes of nested messages of one type
  */
 export function decodeProtobuf<Message>(
   type: MessageType<Message>,
@@ -41,8 +41,8 @@ export function encodeJson<Message>(type: MessageType<Message>, message: Message
 }
 
 /**
- * The error is `Failed to parse body into JSON: …` for text that is no JSON, and `Failed to convert JSON into Call
- * protobuf: …`, with the message's own name, for JSON that is no such message.
+ * The error is `Failed to parse body into JSON: …` for invalid JSON, and `Failed to convert JSON into Call protobuf:
+ * …`, with the message type's name, for JSON that does not match the type.
  */
 export function decodeJson<Message>(type: MessageType<Message>, text: string): Result<Message, string> {
   const parsed = attempt(() => parseJson(text));
@@ -59,12 +59,12 @@ export function decodeJson<Message>(type: MessageType<Message>, text: string): R
   return ok(converted.value as Message);
 }
 
-/** `Call` of `mesos.v1.scheduler.Call`. */
+/** Returns `Call` for `mesos.v1.scheduler.Call`. */
 function shortName(type: MessageDescriptor): string {
   return type.fullName.slice(type.fullName.lastIndexOf(".") + 1);
 }
 
-/** What the readers throw on bad input as a value; bugs keep flying. */
+/** Converts errors caused by invalid input to a Result. Rethrows errors that indicate a bug. */
 function attempt<Value>(read: () => Value): Result<Value, string> {
   try {
     return ok(read());

@@ -1,23 +1,23 @@
-// Messages that are put together from parts: fields whose bytes are there already, in pieces that may be parts of other
-// messages too, and fields that are encoded now. The result is what encoding the whole message at once would give.
+// Assembles a message from pre-encoded fields, whose chunks other messages may share, and fields that are encoded on
+// demand. The result is identical to encoding the whole message at once.
 
 import { pushAll } from "../kernel/lists.ts";
 import { writeJsonField, writeJsonItem } from "./json-encode.ts";
 import { protobufFieldHead, writeProtobufField } from "./protobuf-encode.ts";
 import type { FieldDescriptor, MessageType, UntypedMessage } from "./schema.ts";
 
-/** Bytes one after the other. Never changed. */
+/** A sequence of immutable byte chunks. */
 export type Pieces = readonly Uint8Array[];
 
-/** Of a list: what `item` gave for each item. Of a message: what `message` gave. */
+/** For a repeated field, the output of `item` for each item. For a message field, the output of `message`. */
 export type EncodedFields<Message> = { readonly [Name in keyof Message]?: Pieces };
 
 export interface Composer {
-  /** One item of a list, with what stands around it there. */
+  /** Encodes one item of a repeated field, including its separator or tag. */
   item(field: FieldDescriptor, value: unknown): string | Uint8Array;
-  /** The same of a message that is there already. */
+  /** Like `item`, for a message that is already encoded. */
   listed(field: FieldDescriptor, message: Pieces): Pieces;
-  /** @param rest the fields that are not there yet */
+  /** @param rest the fields that are not encoded yet */
   message<Message>(
     type: MessageType<Message>,
     rest: Partial<Message>,
@@ -72,7 +72,7 @@ const protobufComposer: Composer = {
 
 export const COMPOSERS = { json: jsonComposer, protobuf: protobufComposer } as const;
 
-/** Text between pieces of bytes. */
+/** Builds JSON from text and pre-encoded chunks. */
 export class TextPieces {
   readonly #pieces: Uint8Array[] = [];
   #text = "";
@@ -81,7 +81,7 @@ export class TextPieces {
     this.#text += text;
   }
 
-  /** @param isList its items have a comma before each */
+  /** @param isList each item starts with a comma */
   value(pieces: Pieces, isList: boolean): void {
     if (!isList) {
       this.#take(pieces);

@@ -1,4 +1,4 @@
-// Lengths of time on the wire and in executors' environments.
+// Durations in messages and in executor environment variables.
 import type { DurationInfo } from "./types.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
@@ -13,19 +13,19 @@ const units = [
   ["ms", 1],
 ] as const;
 
-/** Milliseconds; a negative length counts as none. */
+/** Converts to milliseconds. A negative duration becomes 0. */
 export function durationMs(duration: DurationInfo | undefined, otherwiseMs: number): number {
   if (duration === undefined) return otherwiseMs;
   return Math.max(0, Number(duration.nanoseconds / NANOSECONDS_PER_MS));
 }
 
-/** As Mesos writes it, in the largest unit of which there is at least one: `15mins`, `1.5secs`. */
+/** Formats like Mesos, in the largest unit that gives at least 1: `15mins`, `1.5secs`. */
 export function durationText(ms: number): string {
   for (const [name, size] of units) if (ms >= size) return `${ms / size}${name}`;
   return "0ns";
 }
 
-/** Milliseconds; null if it is not written so. */
+/** Returns milliseconds, or null if the text is not a Mesos duration. */
 export function readDuration(text: string): number | null {
   const [, amount = "", unit] = /^(\d+(?:\.\d+)?)([a-z]+)$/.exec(text.trim()) ?? [];
   const size = units.find(([name]) => name === unit)?.[1];

@@ -1,6 +1,5 @@
-// A TaskStatus as the bytes in which it travels from its agent through the log to the framework. On the way nobody needs
-// it whole: a master reads the few fields by which it decides and carries the rest. `data` lies beside the bytes, for it
-// is dropped once a status is history.
+// A TaskStatus stays encoded on its way from the agent through the log to the framework: the master reads only the few
+// fields that it needs. `data` is stored separately, because it is dropped once the status is no longer current.
 import { err, ok, type Result } from "../kernel/result.ts";
 import { decodeProtobuf, encodeProtobuf } from "./codec.ts";
 import { messageTypes } from "./message-types.ts";
@@ -13,13 +12,13 @@ export interface EncodedStatus {
   readonly data: Uint8Array | null;
 }
 
-/** What a master reads of a status. */
+/** The fields of a status that the master reads. */
 export interface StatusFacts {
   readonly taskId: string;
   readonly state: TaskState;
   /** Lower-case hexadecimal. */
   readonly uuid: string | null;
-  /** Seconds since the epoch; null also for one that is no number or no time. */
+  /** Seconds since the epoch. Null if absent, NaN or out of range. */
   readonly timestamp: number | null;
 }
 
@@ -36,14 +35,14 @@ const TIMESTAMP = 6;
 const UUID = 11;
 
 const UUID_BYTES_MAX = 16;
-/** What a Date can hold. Their milliseconds, and the difference of two, are exact. */
+/** The range of a Date. Within it, millisecond values and their differences are exact. */
 const TIMESTAMP_SECONDS_MAX = 8.64e12;
 
 const stateNames = new Map(
   Object.entries(enumNumbers.TaskState).map(([name, number]) => [number as number, name as TaskState]),
 );
 
-/** The enum's value with the number, if there is one. */
+/** Returns the TaskState with this enum number, if any. */
 export function taskStateOf(number: number): TaskState | undefined {
   return stateNames.get(number);
 }
@@ -59,8 +58,8 @@ export function decodeStatus({ bytes, data }: EncodedStatus): Result<TaskStatus,
 }
 
 /**
- * The facts of a status that has come in. The bytes are taken as they are if our own encoder could have written them, as
- * agents do; else they are decoded and encoded anew, or are an error.
+ * Reads the summary of an incoming status. Canonical bytes, which agents send, are used unchanged. Other bytes are
+ * decoded and re-encoded, which may fail.
  */
 export function readStatus(bytes: Buffer, data: Uint8Array | null): Result<ReadStatus, string> {
   const facts = isCanonical(messageTypes.TaskStatus, bytes) ? factsOf(bytes) : null;
@@ -73,11 +72,11 @@ function readForeign(status: EncodedStatus): Result<ReadStatus, string> {
   const anew = encodeStatus(decoded.value);
   const facts = factsOf(Buffer.from(anew.bytes));
   return facts === null
-    ? err("a status without a task's id, or with a uuid that is none")
+    ? err("the status has no task id or an invalid uuid")
     : ok({ facts, status: anew });
 }
 
-/** Of a canonical message; null if it has no task id, too long a uuid, or brings its data with it. */
+/** Expects a canonical message. Returns null if it has no task id, has an oversized uuid, or contains `data`. */
 function factsOf(bytes: Buffer): StatusFacts | null {
   let taskId = "";
   let state: TaskState | undefined;
@@ -110,12 +109,12 @@ function factsOf(bytes: Buffer): StatusFacts | null {
   return taskId === "" || state === undefined ? null : { taskId, state, uuid, timestamp };
 }
 
-/** NaN is none either. */
+/** Returns null for NaN too. */
 function timeOf(seconds: number): number | null {
   return Math.abs(seconds) <= TIMESTAMP_SECONDS_MAX ? seconds : null;
 }
 
-/** The text in a message that has no other field. */
+/** Reads the string of a message whose only field is that string. */
 function idWithin(bytes: Buffer, start: number, end: number): string {
   const scan = new ProtobufScan(bytes, start + 1);
   const length = scan.varint();

@@ -1,4 +1,4 @@
-// Messages in their encoded form, as the cluster carries them: made once where they come in, read where somebody looks.
+// Messages that the cluster stores and forwards in encoded form: encoded once on arrival, decoded on demand.
 import { assert } from "../kernel/assert.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
 import { ok, type Result } from "../kernel/result.ts";
@@ -16,7 +16,7 @@ export function encodedTaskInfo(info: TaskInfo): EncodedMessage {
 export function taskInfoOf(wire: StoredTaskInfo, role: string): TaskInfo {
   if (typeof wire !== "string") return wire as unknown as TaskInfo;
   const info = readTaskInfo(wire, role);
-  assert(info.ok, "an encoded TaskInfo cannot be read", { role });
+  assert(info.ok, "cannot decode a stored TaskInfo", { role });
   return info.value;
 }
 
@@ -30,7 +30,7 @@ export function decodeStored<Message>(
   return decoded.ok ? decoded.value : null;
 }
 
-/** The same of one that comes from outside. */
+/** Like `taskInfoOf`, for untrusted input. */
 export function readTaskInfo(encoded: EncodedMessage, role: string): Result<TaskInfo, string> {
   const decoded = decodeProtobuf(messageTypes.TaskInfo, Buffer.from(encoded, "latin1"));
   if (!decoded.ok || decoded.value.resources === undefined) return decoded;

@@ -1,5 +1,5 @@
-// Files that a server shows, by the calls LIST_FILES and READ_FILE, and by the older paths /files/browse, /files/read (a piece
-// as JSON) and /files/download (bytes, with Range). Which files these are is said by the shelf.
+// Serves the files of a FileSource through the LIST_FILES and READ_FILE calls, and through the legacy endpoints
+// /files/browse, /files/read (a chunk as JSON) and /files/download (bytes, with Range support).
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { basename } from "node:path";
 import { err, ok, type Result } from "../kernel/result.ts";
@@ -40,7 +40,7 @@ export async function readPiece(
   }
 }
 
-/** @param path one of the older ones */
+/** @param path the legacy endpoint */
 export async function filesRoute(
   shelf: FileShelf,
   path: string,
@@ -66,7 +66,7 @@ function refusalOf(fault: FileFault, what: "read" | "download"): Refusal {
   return { status: 400, text };
 }
 
-const FORBIDDEN = "Neither the ACLs nor a role let you see this (access_sandboxes, access_mesos_logs).\n";
+const FORBIDDEN = "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs).\n";
 
 async function browse(shelf: FileShelf, wanted: string, response: ServerResponse): Promise<void> {
   const files = await shelf.list(wanted);
@@ -89,7 +89,7 @@ const TYPE_LETTERS: ReadonlyMap<number, string> = new Map([
   [0o020_000, "c"],
 ]);
 
-/** `-rw-r--r--`, as ls shows it. */
+/** Formats a mode like ls: `-rw-r--r--`. */
 function modeText(mode: number): string {
   const letters = [..."rwxrwxrwx"].map((letter, i) => ((mode & (0o400 >> i)) === 0 ? "-" : letter));
   return `${TYPE_LETTERS.get(mode & TYPE_BITS) ?? "-"}${letters.join("")}`;
@@ -118,14 +118,14 @@ function download(file: OpenedFile, name: string, request: IncomingMessage, resp
   const stream = file.handle.createReadStream({ start, end: file.size - 1 });
   stream.once("error", () => response.destroy());
   stream.once("end", () => {
-    // The task has cut its file meanwhile: the length that was announced cannot be kept.
+    // The file was truncated during the download, so the body is shorter than Content-Length.
     if (stream.bytesRead < file.size - start) response.destroy();
   });
   response.once("close", () => stream.destroy());
   stream.pipe(response);
 }
 
-/** Plain where the name is, else as RFC 6266 has it. */
+/** Uses the RFC 6266 encoding if the name has special characters. */
 function attachmentCalled(name: string): string {
   if (/^[\w.+-]+$/.test(name)) return `attachment; filename=${name}`;
   const encoded = encodeURIComponent(name).replace(
@@ -150,7 +150,7 @@ async function read(file: OpenedFile, query: URLSearchParams, response: ServerRe
   answerJson(response, { data: bytes.toString("utf8"), offset });
 }
 
-/** Offset -1 asks for the size (as Mesos' web UI does); length is bounded by READ_BYTES_MAX. */
+/** Offset -1 requests the file size, as Mesos' web UI does. The length is capped at READ_BYTES_MAX. */
 function rangeOf(
   query: URLSearchParams,
 ): Result<{ readonly offset: number; readonly length: number }, Refusal> {

@@ -1,26 +1,26 @@
-// The files that a server shows by its API, each by the name that callers know it by.
+// The files that a server exposes through its API, addressed by virtual path.
 import type { Stats } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { err, ok, type Result } from "../kernel/result.ts";
 
 export interface FileShelf {
   open(path: string): Promise<Result<OpenedFile, FileFault>>;
-  /** What is in a folder. */
+  /** Lists a directory. */
   list(path: string): Promise<Result<readonly ListedFile[], FileFault>>;
 }
 
 export interface OpenedFile {
-  /** Whoever takes the file closes it. */
+  /** The caller must close it. */
   readonly handle: FileHandle;
   /** Bytes. */
   readonly size: number;
 }
 
 export interface ListedFile {
-  /** As it was asked for, with the name at its end. */
+  /** The requested directory path followed by the file name. */
   readonly path: string;
   readonly stats: Stats;
-  /** Names of its owner and group, or their numbers. */
+  /** Owner and group, as names or numeric ids. */
   readonly user: string;
   readonly group: string;
 }
@@ -29,10 +29,14 @@ export type FileFault =
   | "missing"
   | "is-folder"
   | "is-no-folder"
-  /** It is there, and not for whoever asks. */
+  /** The file exists, but the client may not access it. */
   | "forbidden";
 
-/** @param name by which it is known, such as `/slave/log` @param path of the file, which may come, go and be another one */
+/**
+ * A source with a single file.
+ * @param name the virtual path, such as `/slave/log`
+ * @param path the real path; the file may be missing or be replaced at any time
+ */
 export function loneFile(name: string, path: string): FileShelf {
   return {
     open: async (wanted) => (wanted === name ? await openWhole(path) : err("missing")),
@@ -49,7 +53,7 @@ async function openWhole(path: string): Promise<Result<OpenedFile, FileFault>> {
   return err(stats.isDirectory() ? "is-folder" : "missing");
 }
 
-/** What the first of them has. */
+/** Combines sources. The first source that has the path serves it. */
 export function shelfOf(shelves: readonly FileShelf[]): FileShelf {
   return {
     open: (path) => firstOf(shelves, (shelf) => shelf.open(path)),

@@ -1,6 +1,6 @@
-// Messages as a framework's author writes them. What is read has one type; what is written may say the same in an easier one.
+// The input type of a message, which is more lenient than its decoded type.
 
-/** The message, where numbers stand for bigints, too: 3 seconds are `{ nanoseconds: 3_000_000_000 }`. */
+/** The message with numbers allowed in place of bigints: 3 seconds can be `{ nanoseconds: 3_000_000_000 }`. */
 export type Given<Message> = Message extends bigint
   ? bigint | number
   : Message extends Uint8Array

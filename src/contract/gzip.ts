@@ -1,5 +1,5 @@
-// Answers in gzip for clients that ask for it, as Mesos gives them: from GZIP_BYTES_MIN on, since short ones would not become
-// shorter. The work is done by Node's pool of threads, piece by piece.
+// Compresses responses of at least GZIP_BYTES_MIN for clients that accept gzip, as Mesos does. Compression runs chunk
+// by chunk in Node's thread pool.
 import { pipeline } from "node:stream/promises";
 import { constants, createGzip } from "node:zlib";
 import type { Pieces } from "./composed.ts";
@@ -7,7 +7,10 @@ import { GZIP_BYTES_MIN } from "./limits.ts";
 
 const OUTPUT_BYTES = 64 * 1024;
 
-/** @param length of the body, in bytes @param accepted the header Accept-Encoding */
+/**
+ * @param length the body length in bytes
+ * @param accepted the Accept-Encoding header
+ */
 export function isWorthGzip(length: number, accepted: string | readonly string[] | undefined): boolean {
   if (accepted === undefined || length < GZIP_BYTES_MIN) return false;
   const named = String(accepted)

@@ -1,3 +1,4 @@
-// Mesos ends the tasks of an agent that is drained at once. A task whose label names a number of seconds may go on for so long: its
-// framework is told by TASK_RUNNING with REASON_AGENT_DRAINING, starts another elsewhere, and ends this one when that works.
+// Mesos kills the tasks of a draining agent immediately. A task with this label may keep running for the given number
+// of seconds: its framework receives TASK_RUNNING with REASON_AGENT_DRAINING, starts a replacement elsewhere, and kills
+// this task once the replacement works.
 export const HANDOVER_LABEL = "TEPUI_HANDOVER_SECONDS";

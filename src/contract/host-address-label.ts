@@ -1,4 +1,4 @@
-// Mesos' port mappings have no place for the address of the agent that a port is published at: a label of the NetworkInfo says
+// Mesos' port mappings have no field for the host address that a port is published on, so a NetworkInfo label carries
 // it.
 
 export function hostAddressLabel(hostPort: number, protocol: string): string {

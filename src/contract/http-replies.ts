@@ -1,4 +1,4 @@
-// What every route of the agent's HTTP side shares: media types, and answers in Mesos' words with its headers in its order.
+// Response helpers for the agent's HTTP endpoints: media types, and responses with Mesos' texts and header order.
 import type { ServerResponse } from "node:http";
 import { encodeJson, encodeProtobuf } from "./codec.ts";
 import { gzipped, isWorthGzip } from "./gzip.ts";
@@ -12,20 +12,20 @@ export const mediaTypes: Readonly<Record<Encoding, string>> = {
   protobuf: "application/x-protobuf",
 };
 
-/** A status with words, also where nothing is refused. */
+/** A status code with a plain-text body. Also used for success. */
 export interface Refusal {
   readonly status: number;
   readonly text: string;
   readonly allow?: string;
-  /** How somebody may say who it is, for a 401. */
+  /** The WWW-Authenticate header of a 401. */
   readonly challenge?: string;
 }
 
-/** An answer without a body. */
+/** A 200 without a body. */
 export const DONE: Refusal = { status: 200, text: "" };
-/** Whoever looks at the agent now would take its tasks for gone. */
+/** During recovery the agent's tasks would appear to be missing. */
 export const RECOVERING: Refusal = { status: 503, text: "Agent has not finished recovery" };
-/** Of a file; of a path that nothing answers. */
+/** The 404 responses for a missing file and for an unknown endpoint. */
 export const NO_FILE: Refusal = { status: 404, text: "" };
 export const NO_PATH: Refusal = { status: 404, text: "404 Not Found." };
 
@@ -33,7 +33,7 @@ export function refuse(response: ServerResponse, refusal: Refusal): void {
   whenHeard(response.req, () => refuseAtOnce(response, refusal));
 }
 
-/** While the client still sends, and may do so for ever. */
+/** Responds without waiting for the end of the request body, which may be unbounded. */
 export function refuseAtOnce(response: ServerResponse, refusal: Refusal): void {
   const body = Buffer.from(refusal.text);
   beginAnswer(response, refusal.status, {
@@ -45,7 +45,7 @@ export function refuseAtOnce(response: ServerResponse, refusal: Refusal): void {
   response.end(body);
 }
 
-/** Of the older paths. */
+/** For the legacy endpoints. */
 export function answerJson(response: ServerResponse, value: unknown): void {
   answerWhole(response, Buffer.from(JSON.stringify(value)), (length) => ({
     "Content-Length": length,
@@ -65,7 +65,7 @@ export function answerMessage<Message>(
   }));
 }
 
-/** In gzip where that is asked for and worth it. */
+/** Compresses the body if the client accepts gzip and the body is large enough. */
 function answerWhole(
   response: ServerResponse,
   body: Uint8Array,
@@ -99,7 +99,7 @@ export function wrongMethod(expected: string, received: string): Refusal {
   return { status: 405, text, allow: expected };
 }
 
-/** The date comes first. */
+/** Writes the status line and headers, with Date first. */
 export function beginAnswer(
   response: ServerResponse,
   status: number,

@@ -1,6 +1,6 @@
-// The HTTP server under every port, with the limits that all of them share. Clients of Mesos keep connections for their next
-// call, and take the end of one for the end of the other side; so a connection on which nothing is under way stays, whether
-// it has served a request yet or not. Only a request that has begun to arrive has to be there in time.
+// The HTTP server behind every port, with the limits that they share. Mesos clients keep connections open for their
+// next call and treat a closed connection as a server failure. So idle connections stay open, even before their first
+// request, and timeouts apply only once a request has started to arrive.
 import type { ServerOptions } from "node:http";
 import { Socket } from "node:net";
 import {
@@ -12,15 +12,15 @@ import {
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
-  "this port speaks HTTPS only: call it by https://, or if you use Tepui's own programs set TEPUI_CA to the file of its authority\n";
+  "this port accepts HTTPS only: use https://, or for Tepui's own programs set TEPUI_CA to the cluster's CA certificate file\n";
 
 export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback"> {
   readonly connections: ConnectionLimit;
   /** Replaces both request timeouts, for tests. Milliseconds. */
   readonly timeoutMs?: number;
-  /** Whether the request under way on a connection may take as long as it likes; none may if left out. */
+  /** Whether the connection's current request is exempt from the request timeout. By default none is. */
   readonly lasts?: (socket: Socket) => boolean;
-  /** Plain HTTP if left out. */
+  /** Plain HTTP if omitted. */
   readonly tls?: TlsPort | undefined;
 }
 
@@ -32,25 +32,25 @@ interface ConnectionLimit {
 
 /** How often requests are checked for timeouts; with Node's default a 408 would be up to 30 s late. Milliseconds. */
 const TIMEOUT_CHECK_MS = 1_000;
-/** Connections beyond the bound that are being told so; still further ones are closed without a word. */
+/** Connections over the limit that may be receiving their 503 at once. Further ones are closed without a response. */
 const REFUSED_AT_ONCE_MAX = 1_000;
-/** What a refused client still sends is read for so long, or it would not see the answer. Milliseconds. */
+/** How long to keep reading from a rejected client, so that it sees the response. Milliseconds. */
 const REFUSED_MS = 1_000;
-/** On a TLS port a refused connection has so long for its handshake, which must precede the 503. Milliseconds. */
+/** On a TLS port, the handshake timeout of a rejected connection. The handshake must precede the 503. Milliseconds. */
 const REFUSED_HANDSHAKE_MS = 10_000;
 
 export interface TlsDoor {
-  /** For each connection that comes. */
+  /** Called for each incoming connection. */
   accept(socket: Socket): void;
-  /** Breaks them all, also those on which nothing has begun. */
+  /** Closes all connections, including those that have sent nothing. */
   close(): void;
 }
 
-/** One port for TLS and plain HTTP: the first byte tells them apart. */
+/** One port for both TLS and plain HTTP, distinguished by the first byte. */
 export interface TlsPort {
-  /** @param serve gets each connection, decrypted if it was encrypted */
+  /** @param serve receives each connection, after the TLS handshake if there is one */
   open(serve: (socket: Socket) => void): TlsDoor;
-  /** Whether a request that came unencrypted is served all the same. */
+  /** Whether an unencrypted request is served. */
   allowsPlain(request: IncomingMessage): boolean;
 }
 
@@ -66,9 +66,9 @@ export function newHttpServer(
       requestTimeout: timeoutMs ?? REQUEST_TIMEOUT_MS,
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, (timeoutMs ?? REQUEST_TIMEOUT_MS) / 5),
       noDelay: true,
-      // Node's 0 is no limit.
+      // 0 disables the timeout.
       keepAliveTimeout: 0,
-      // Peers that vanished without a word are found by TCP, not by their silence.
+      // TCP keep-alive detects dead peers, since there is no idle timeout.
       keepAlive: true,
       keepAliveInitialDelay: SILENT_PEER_PROBE_MS,
     },
@@ -82,9 +82,9 @@ export function newHttpServer(
 }
 
 /**
- * Node counts the time of a connection's first request from the connection's beginning. When it asks what to do about such a
- * late one, and not a byte has come, the answer is that this was seen to: the connection stays, and its first request is
- * timed from its first byte like every other. All else takes Node's way.
+ * Node times a connection's first request from the moment of connecting. This server ignores that timeout if no byte
+ * has arrived, so the connection stays open and its first request is timed from its first byte, like any other. It also
+ * enforces the connection limit and accepts TLS.
  */
 class PatientServer extends Server {
   lasts: (socket: Socket) => boolean = () => false;
@@ -142,11 +142,11 @@ class PatientServer extends Server {
   }
 
   #refuseOverflow(socket: Socket): void {
-    endWith(socket, 503, `There are ${this.limit.max} connections already (${this.limit.name})`);
+    endWith(socket, 503, `Connection limit of ${this.limit.max} reached (${this.limit.name})`);
   }
 
   #refuse([error, socket]: readonly unknown[]): void {
-    // Whatever else comes of a refused request is no request either.
+    // Further data from a rejected request causes more parse errors.
     if (!(socket instanceof Socket) || this.#refused.has(socket)) return;
     this.#refused.add(socket);
     const code = error instanceof Error && "code" in error ? error.code : undefined;
@@ -158,12 +158,12 @@ class PatientServer extends Server {
         `Request line and headers exceed ${REQUEST_HEAD_BYTES_MAX} bytes (REQUEST_HEAD_BYTES_MAX)`,
       );
     else if (code === "ERR_HTTP_REQUEST_TIMEOUT") endWith(socket, 408, this.#lateText());
-    else endWith(socket, 400, "This is no HTTP request");
+    else endWith(socket, 400, "Malformed HTTP request");
   }
 
   #lateText(): string {
     const [head, whole] = [this.headersTimeout / 1_000, this.requestTimeout / 1_000];
-    return `The request did not arrive in time: its headers have ${head} s (REQUEST_HEAD_TIMEOUT_MS), all of it ${whole} s (REQUEST_TIMEOUT_MS)`;
+    return `Request timed out: the limits are ${head} s for the headers (REQUEST_HEAD_TIMEOUT_MS) and ${whole} s for the whole request (REQUEST_TIMEOUT_MS)`;
   }
 
   #mayGoOn([error, socket]: readonly unknown[]): boolean {
@@ -172,7 +172,7 @@ class PatientServer extends Server {
   }
 }
 
-/** Another answer would come in the middle of the one that is under way. */
+/** If so, an error response would be written into the middle of the current response. */
 function isBeingAnswered(socket: Socket): boolean {
   const answer = "_httpMessage" in socket ? socket._httpMessage : null;
   return answer instanceof ServerResponse && answer.headersSent;
@@ -200,7 +200,7 @@ function isRefused(tls: TlsPort, request: IncomingMessage): boolean {
   return !isEncrypted && !tls.allowsPlain(request);
 }
 
-/** @param answer the response, or of a connection that is to be upgraded the socket */
+/** @param target the response, or the socket of an upgrade request */
 function refusePlain(answer: unknown): void {
   if (answer instanceof ServerResponse) {
     answer

@@ -1,6 +1,6 @@
-// A parsed JSON value to a message, with the leniency of Mesos: unknown fields are ignored, null is "not set", numbers
-// and booleans may come as strings, a lone value may stand for a list, an unknown name of an enum that is not required is
-// dropped. The texts of refusal are those that Mesos answers with. Missing fields are looked for elsewhere.
+// Converts a parsed JSON value to a message, as leniently as Mesos: unknown fields are ignored, null means unset,
+// numbers and booleans may be strings, a single value may stand for a list, and unknown values of optional enums are
+// dropped. The error texts are Mesos'. Required fields are checked in missing-fields.ts.
 import { present } from "../kernel/assert.ts";
 import { type JsonValue, parseJson } from "./json-parse.ts";
 import { ERROR_EXCERPT_CHARS_MAX } from "./limits.ts";
@@ -12,7 +12,7 @@ import { fail, WireError } from "./wire-error.ts";
 const SURROGATE = /[\ud800-\udfff]/;
 type JsonObject = { readonly [key: string]: JsonValue };
 
-/** The message that the value stands for. Throws WireError if it stands for none. */
+/** @throws WireError if the value does not match the type */
 export function messageFromJson(type: MessageDescriptor, value: JsonValue): UntypedMessage {
   if (!isObject(value)) fail("Expecting a JSON object");
   const message: UntypedMessage = {};
@@ -43,10 +43,10 @@ function readField(field: FieldDescriptor, value: JsonValue, message: UntypedMes
   }
 }
 
-/** Of a value's refusal the message says that it is the field `value`: that of the map's entry in protobuf. */
+/** An error in a map value names the field `value`, as in protobuf's map entry. */
 function readMap(field: FieldDescriptor, value: JsonValue, message: UntypedMessage): void {
   if (!isObject(value)) fail(notExpecting(value, field));
-  const valueField = present(field.entry?.byName.get("value"), "value of a map's entry");
+  const valueField = present(field.entry?.byName.get("value"), "map entry value");
   const map: UntypedMessage = {};
   for (const key of Object.keys(value)) {
     const entry: UntypedMessage = {};
@@ -56,7 +56,7 @@ function readMap(field: FieldDescriptor, value: JsonValue, message: UntypedMessa
   if (Object.keys(map).length > 0) message[field.name] = map;
 }
 
-/** Undefined for a name that an optional enum does not have. */
+/** Returns undefined for an unknown value of an optional enum. */
 function readValue(field: FieldDescriptor, value: JsonValue): unknown {
   const { type } = field;
   if (type.kind === "message") {
@@ -69,8 +69,8 @@ function readValue(field: FieldDescriptor, value: JsonValue): unknown {
 }
 
 /**
- * JSON can escape half of a surrogate pair, which no UTF-8 can hold: such a text would be another one after a trip
- * through the log, and so differ between members.
+ * JSON can encode a lone surrogate, but UTF-8 cannot. Such a string would change when written to the log, and so differ
+ * between members.
  */
 function wellFormed(text: string): string {
   return SURROGATE.test(text) ? Buffer.from(text, "utf8").toString("utf8") : text;
@@ -104,7 +104,7 @@ function readDouble(field: FieldDescriptor, value: JsonValue): number {
   return Number.isFinite(number) ? number : fail("Value out of range");
 }
 
-/** Fractions are cut off, as Mesos does; what the kind cannot hold is refused. */
+/** Truncates fractions, as Mesos does, and rejects values outside the type's range. */
 function readInteger(field: FieldDescriptor, value: JsonValue, kind: ScalarKind): number | bigint {
   const number = readNumber(field, value);
   const whole = typeof number === "bigint" ? number : Math.trunc(number) + 0;
@@ -146,7 +146,7 @@ function notParsed(field: FieldDescriptor, text: string, wanted: string): string
   return `Failed to parse '${excerpt(text)}' as a JSON ${wanted} for field '${field.name}'`;
 }
 
-/** Whitespace is skipped, the first padding character ends it, and padding may be missing. */
+/** Decodes base64: whitespace is skipped, padding is optional, and the first padding character ends the input. */
 function readBytes(field: FieldDescriptor, value: JsonValue): Uint8Array {
   if (typeof value !== "string") return fail(notExpecting(value, field));
   const padding = value.indexOf("=");

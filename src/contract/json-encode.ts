@@ -1,6 +1,6 @@
-// A message to the JSON text that Mesos writes: explicit defaults are there even when not set, doubles have a decimal
-// point, 64-bit integers are bare numbers, bytes base64, empty lists are left out. A message that does not fit its type
-// is a programmer error.
+// Encodes a message as JSON the way Mesos does: explicit defaults are written even when unset, doubles have a decimal
+// point, 64-bit integers are bare numbers, bytes are base64, and empty lists are omitted. A message that does not match
+// its type is a programmer error.
 import { checkScalar, refuseEnumValue, refuseMissing } from "./scalar-check.ts";
 import type { FieldDescriptor, FieldType, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 
@@ -15,18 +15,18 @@ export function writeJson(type: MessageDescriptor, message: UntypedMessage): str
   return `{${text}}`;
 }
 
-/** The field as it stands in its object, name and value; "" if it is left out. */
+/** Returns `"name":value`, or "" if the field is omitted. */
 export function writeJsonField(field: FieldDescriptor, message: UntypedMessage): string {
   const value = valueOrDefault(field, message[field.name]);
   return value === undefined ? "" : `"${field.name}":${fieldText(field, value)}`;
 }
 
-/** One item of a list. */
+/** Encodes one item of a repeated field. */
 export function writeJsonItem(field: FieldDescriptor, item: unknown): string {
   return valueText(field.type, item);
 }
 
-/** Undefined if the field is to be left out. */
+/** Returns undefined if the field is omitted. */
 function valueOrDefault(field: FieldDescriptor, value: unknown): unknown {
   if (field.label === "repeated") {
     if (value !== undefined && (value as readonly unknown[]).length > 0) return value;

@@ -1,5 +1,5 @@
-// JSON text to a value, in which whole numbers that a double cannot hold are bigints. The platform's parser does the
-// work wherever it can; this file's own, slower one reads what has such numbers and finds the place of an error.
+// Parses JSON, returning bigints for integers that a double cannot represent. Uses JSON.parse where possible. The
+// slower parser in this file handles such integers and locates syntax errors.
 import { ERROR_EXCERPT_CHARS_MAX, JSON_DEPTH_MAX } from "./limits.ts";
 import { fail } from "./wire-error.ts";
 
@@ -15,9 +15,9 @@ export type JsonValue =
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** The fewest digits of a whole number beyond 2^53. */
+/** The minimum number of digits of an integer above 2^53. */
 const LONG_NUMBER_DIGITS = 16;
-/** Of a whole number with its sign; what is longer is out of every range, and need not be exact. */
+/** Includes the sign. Longer integers are out of range for every type and need not be exact. */
 const INT64_CHARS_MAX = 20;
 const WHITESPACE = /[ \t\n\r]*/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -30,13 +30,13 @@ export function parseJson(text: string): JsonValue {
     try {
       return JSON.parse(text) as JsonValue;
     } catch {
-      // The own parser below says where.
+      // The parser below locates the error.
     }
   }
   return new Parser(text).document();
 }
 
-/** One pass over the text outside its strings. */
+/** Scans the text outside of strings for deep nesting and long numbers. */
 function survey(text: string): { readonly deep: boolean; readonly longNumber: boolean } {
   let depth = 0;
   let digits = 0;
@@ -57,7 +57,7 @@ function survey(text: string): { readonly deep: boolean; readonly longNumber: bo
   return { deep: false, longNumber };
 }
 
-/** Index of the quote that ends the string begun at `start`; the end of the text if there is none. */
+/** Returns the index of the quote that closes the string at `start`, or the text's length if it is unterminated. */
 export function endOfString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); end !== -1; end = text.indexOf('"', end + 1)) {
     let first = end;
@@ -67,7 +67,7 @@ export function endOfString(text: string, start: number): number {
   return text.length;
 }
 
-/** Reads one text; its depth has been checked. */
+/** Parses one document whose depth has already been checked. */
 class Parser {
   readonly #text: string;
   #at = 0;

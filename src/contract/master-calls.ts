@@ -1,18 +1,20 @@
-// The HTTP API of a master as one table: every call and every path, how each is read, what it needs and what it answers. What
-// carries them out stands in src/api, where a row without a handler does not compile.
+// The master's HTTP API as a table: each call's and endpoint's request format, required permissions and response
+// format. The handlers are in src/api, where an entry without a handler is a compile error.
 import { type CallForm, list, order, question, type Row, view } from "./call-rows.ts";
 import type { Permission } from "./permissions.ts";
 import type { MasterCallType, SchedulerCallType } from "./types.ts";
 
-/** A call that has a name. */
+/** Any call type except UNKNOWN. */
 export type Named<Type extends string> = Exclude<Type, "UNKNOWN">;
 
 export interface SchedulerRow extends CallForm {
-  /** What is not allowed fails alone, as a task's status or an operation's end tells; the rest is carried out. */
+  /** Unauthorized operations fail individually, with a task or operation status. The others are applied. */
   readonly failsInPart?: true;
 }
 
-/** POST /api/v1/scheduler. Whoever calls has to be the framework that it says it is, which is no permission. */
+/**
+ * POST /api/v1/scheduler. Independently of these permissions, the client must be the framework that it claims to be.
+ */
 export const SCHEDULER_CALLS: Readonly<Record<Named<SchedulerCallType>, SchedulerRow>> = {
   SUBSCRIBE: { ...question("register_frameworks"), answer: "records" },
   TEARDOWN: { ...order(), part: "none" },
@@ -94,32 +96,34 @@ export const MASTER_CALLS: Readonly<Record<Named<MasterCallType>, CallForm>> = {
 };
 
 interface AnyPathRow extends Row {
-  /** `leader`: the other masters send there. `each`: every master for itself. */
+  /** `leader`: other masters redirect to the leader. `each`: every master serves it locally. */
   readonly by: "leader" | "each";
-  /** For everybody: nobody has to say who asks. */
+  /** Requires no authentication. */
   readonly isOpen?: true;
 }
 
-/** What only shows something. */
+/** A read-only endpoint. */
 export interface ReadRow extends AnyPathRow {
-  /** It tells of whatever there is: who may not see all objects of a kind is refused, and not only who may see none. */
+  /** The response is not filtered, so the principal needs the permission for all objects of the kind. */
   readonly isOfAll?: true;
-  /** It is about what belongs to one principal: to the `owner` of the query, or else to the caller. */
+  /**
+   * The request concerns one principal's objects: those of the `owner` query parameter, by default the client's own.
+   */
   readonly isOfOwner?: true;
   readonly does?: never;
 }
 
-/** An older form of calls of the operator's API, which say what it needs. */
+/** A legacy endpoint for an operator API call, with the same permissions. */
 export interface CallPathRow extends AnyPathRow {
   readonly does: Named<MasterCallType>;
 }
 
 export type PathRow = ReadRow | CallPathRow;
 
-/** `ANY`: where nothing can be written Mesos takes every method for a GET. */
+/** `ANY`: on read-only endpoints Mesos treats every method as GET. */
 export type PathMethod = "ANY" | "GET" | "POST" | "PUT" | "DELETE";
 
-/** Beside the endpoints that take calls: the paths that are older, and our own. Each also below `/master`. */
+/** The legacy endpoints and Tepui's own endpoints. Each is also served under `/master`. */
 export const MASTER_PATHS = {
   "ANY /health": { by: "each", isOpen: true, needs: [] },
   "ANY /version": { by: "each", isOpen: true, needs: [] },
@@ -152,54 +156,54 @@ export const MASTER_PATHS = {
   "GET /maintenance/status": { by: "leader", ...shows("GET_MAINTENANCE_STATUS") },
   "POST /machine/down": does("START_MAINTENANCE"),
   "POST /machine/up": does("STOP_MAINTENANCE"),
-  /** In Prometheus' text form, and under Mesos' names. */
+  /** Metrics in the Prometheus text format, and under Mesos' names. */
   "ANY /metrics": { by: "each", needs: ["get_endpoints"] },
   "ANY /metrics/snapshot": { by: "each", needs: ["get_endpoints"] },
   "POST /teardown": does("TEARDOWN"),
-  /** How a master sees itself and its group: by it every caller finds the leader. */
+  /** The master's view of itself and its Raft group. Clients use it to find the leader. */
   "ANY /tepui/v1/status": { by: "each", needs: [] },
-  /** How far the log is committed: other masters ask before they answer in the leader's place. */
+  /** The commit index. Followers request it before they serve a read. */
   "GET /tepui/v1/committed": { by: "leader", isOpen: true, needs: [] },
   "GET /tepui/v1/members": { by: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/members": { by: "leader", needs: ["change_members"] },
   "ANY /tepui/v1/why": { by: "leader", needs: ["view_roles"], isOfAll: true },
-  /** The pages, which ask for what they show as whoever looks at them. */
+  /** The web UI's static files. The UI makes its API requests with the user's credentials. */
   "GET /ui": { by: "each", isOpen: true, needs: [] },
-  /** Everything below it: the cluster at any moment of its log. */
+  /** A path prefix: the cluster state at any log position. */
   "GET /tepui/v1/history": { by: "each", needs: ["view_roles"], isOfAll: true },
-  /** Everything below it is passed on for the pages, and needs there what it needs: see src/api/passing. */
+  /** A path prefix: the web UI's proxy. The upstream authorizes each request; see src/api/proxy. */
   "GET /tepui/v1/pass": { by: "each", needs: [] },
   "POST /tepui/v1/pass": { by: "each", needs: [] },
   "PUT /tepui/v1/pass": { by: "each", needs: [] },
   "DELETE /tepui/v1/pass": { by: "each", needs: [] },
   "GET /tepui/v1/whoami": { by: "each", needs: [] },
   "POST /tepui/v1/can-i": { by: "leader", needs: [] },
-  /** Gives who has shown a secret a token in its place. */
+  /** Exchanges a secret for a token. */
   "POST /tepui/v1/login": { by: "leader", needs: [] },
-  /** Where people sign in: an OpenID Connect provider, and what it calls this cluster. */
+  /** The OpenID Connect provider for users, and this cluster's client id. */
   "GET /tepui/v1/sign-in": { by: "each", isOpen: true, needs: [] },
-  /** Withdraws the token that it comes with. */
+  /** Revokes the request's token. */
   "DELETE /tepui/v1/login": { by: "leader", needs: [] },
-  /** Gives a caller what it can show to agents in place of its secret or token. */
+  /** Issues a ticket that the client presents to agents instead of its secret or token. */
   "POST /tepui/v1/tickets": { by: "leader", needs: [] },
   "GET /tepui/v1/tokens": { by: "leader", needs: ["manage_tokens"] },
   "POST /tepui/v1/tokens": { by: "leader", needs: ["manage_tokens"] },
   "DELETE /tepui/v1/tokens": { by: "leader", needs: ["manage_tokens"] },
-  /** What signs the cluster's certificates: whoever joins checks it by its digest, which the invitation names. */
+  /** The cluster's CA certificate. A joining node verifies it against the digest in its invitation. */
   "GET /tepui/v1/authority": { by: "each", isOpen: true, needs: [] },
-  /** Signs an agent's certificate, also to renew it. */
+  /** Issues or renews an agent's certificate. */
   "POST /tepui/v1/certificates": { by: "leader", needs: ["register_agents"] },
   "GET /tepui/v1/certificates": { by: "leader", needs: ["manage_tokens"] },
   "POST /tepui/v1/revoked-certificates": { by: "leader", needs: ["manage_tokens"] },
-  /** Whose an agent's id is: whoever comes next with another certificate takes it over. */
+  /** Unbinds an agent id from its certificate, so that the next agent with another certificate can claim it. */
   "DELETE /tepui/v1/agent-holder": { by: "leader", needs: ["manage_tokens"] },
-  /** What operators have asked for last. */
+  /** The most recent operator actions. */
   "GET /tepui/v1/orders": { by: "leader", needs: ["get_endpoints"] },
-  /** `…/NAME`: what frameworks keep in the cluster. */
+  /** `…/NAME`: the frameworks' key-value stores. */
   "GET /tepui/v1/stores": { by: "leader", needs: ["use_stores"], isOfOwner: true },
   "POST /tepui/v1/stores": { by: "leader", needs: ["use_stores"], isOfOwner: true },
   "DELETE /tepui/v1/stores": { by: "leader", needs: ["use_stores"], isOfOwner: true },
-  /** Where agents turn a request into their connection. */
+  /** Agents upgrade this request to their protocol connection. */
   "ANY /tepui/v1/agent": { by: "each", needs: ["register_agents"] },
 } as const satisfies Readonly<Record<`${PathMethod} /${string}`, PathRow>>;
 

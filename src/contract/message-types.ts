@@ -1,11 +1,11 @@
-// The handles that the codecs take: `decodeJson(messageTypes.SchedulerCall, text)`.
+// The message type descriptors that the codecs take: `decodeJson(messageTypes.SchedulerCall, text)`.
 import type { MessageShapes } from "./generated/messages.ts";
 import { enumNumbers, messageRows } from "./generated/schema.ts";
 import { linkSchema, type MessageType } from "./schema.ts";
 
 export type MessageTypes = { readonly [Name in keyof MessageShapes]: MessageType<MessageShapes[Name]> };
 
-/** The lists of answers that Mesos puts together by hand, and so writes in JSON whether or not there is anything in them. */
+/** Repeated fields that Mesos serializes by hand, and so writes in JSON even when they are empty. */
 const LISTED_WHEN_EMPTY: ReadonlySet<string> = new Set([
   "AgentResponseGetExecutors.completed_executors",
   "AgentResponseGetExecutors.executors",
@@ -26,5 +26,5 @@ const LISTED_WHEN_EMPTY: ReadonlySet<string> = new Set([
   "MasterResponseGetTasks.unreachable_tasks",
 ]);
 
-/** Every message of the contract, under the name of its type. */
+/** Every message type, by name. */
 export const messageTypes = linkSchema(messageRows, enumNumbers, LISTED_WHEN_EMPTY) as MessageTypes;

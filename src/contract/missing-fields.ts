@@ -1,5 +1,5 @@
-// Which required fields a decoded message lacks. Looked for once the whole message is there, because protobuf may bring
-// a message in pieces.
+// Finds the required fields that a decoded message lacks. Runs after decoding, because protobuf allows a message to be
+// split across several occurrences.
 import { MISSING_FIELDS_NAMED_MAX } from "./limits.ts";
 import type { FieldDescriptor, MessageDescriptor, UntypedMessage } from "./schema.ts";
 
@@ -13,7 +13,7 @@ export function missingFields(type: MessageDescriptor, message: UntypedMessage):
 
 const NONE: readonly string[] = [];
 
-/** Makes no paths: nearly every message is whole. */
+/** A fast path that builds no field paths, since nearly every message is complete. */
 function isWhole(type: MessageDescriptor, message: UntypedMessage): boolean {
   for (const field of type.requiring) {
     const value = message[field.name];

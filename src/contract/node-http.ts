@@ -1,5 +1,5 @@
-// Node's http, for whoever needs more of it than its types. An `import` of the module itself looks at all that it exports, and so
-// loads a browser's whole networking, which costs each process 80 ms of CPU at its start.
+// Loads node:http with `require`. An `import` evaluates all its lazy exports and so loads undici, which costs every
+// process 80 ms of CPU at startup.
 import type * as Http from "node:http";
 import { createRequire } from "node:module";
 

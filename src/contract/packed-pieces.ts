@@ -1,30 +1,31 @@
-// Gzip whose parts are compressed each by itself, so that what is in two answers is compressed once (RFC 1951, RFC 1952).
+// Builds a gzip stream from independently compressed chunks, so that a chunk shared by several responses is compressed
+// only once (RFC 1951, RFC 1952).
 import { constants, crc32, deflateRaw, deflateRawSync } from "node:zlib";
 import type { Pieces } from "./composed.ts";
 
-/** Compressed so that it can stand between any others. */
+/** A deflated chunk that can be concatenated with any others. */
 export interface Packed {
   readonly bytes: Uint8Array;
-  /** Of what was compressed, as its length is. */
+  /** CRC-32 and length of the uncompressed data. */
   readonly crc: number;
   readonly length: number;
 }
 
-/** Each ends with a whole byte, and none refers to what came before. */
+/** A full flush ends each chunk on a byte boundary, without back-references to earlier chunks. */
 const OPTIONS = { level: constants.Z_BEST_SPEED, finishFlush: constants.Z_FULL_FLUSH } as const;
-/** By deflate, without a name, a time or a system. */
+/** The gzip header: deflate, with no file name, time or OS. */
 const HEAD = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
-/** A last block with nothing in it. */
+/** An empty final block. */
 const LAST_BLOCK = [3, 0] as const;
 const TAIL_BYTES = 10;
 
 export function packedPiece(piece: Uint8Array): Packed {
-  // Copied: what deflate gives has much more memory than it needs.
+  // Copy the result, because deflate's output buffer is much larger than its content.
   const bytes = new Uint8Array(deflateRawSync(piece, OPTIONS));
   return { bytes, crc: crc32(piece), length: piece.length };
 }
 
-/** The same by Node's pool of threads. */
+/** Like `deflateChunk`, in Node's thread pool. */
 export function packedElsewhere(piece: Uint8Array): Promise<Packed> {
   return new Promise((resolve, reject) => {
     deflateRaw(piece, OPTIONS, (error, bytes) => {
@@ -47,13 +48,13 @@ export function gzipOf(parts: readonly Packed[]): Pieces {
   return [HEAD, ...parts.map(({ bytes }) => bytes), tail];
 }
 
-/** The polynomial of the CRC, and x, with the highest power in the lowest bit. */
+/** The CRC polynomial and the polynomial x, with the highest power in the lowest bit. */
 const POLYNOMIAL = 0xedb88320;
 const X = 0x40000000;
 const HIGHEST_BIT = 0x80000000;
 const BITS_PER_BYTE_LOG2 = 3;
 
-/** Of what the first is the checksum of, with the part behind it: as many zeros are put behind, then the part is added. */
+/** Returns the CRC of the concatenation: extends `first` by `length` zero bytes, then adds the chunk's CRC. */
 function crcOfBoth(first: number, { crc, length }: Packed): number {
   let shifted = first;
   let power = BITS_PER_BYTE_LOG2;
@@ -64,7 +65,7 @@ function crcOfBoth(first: number, { crc, length }: Packed): number {
   return (shifted ^ crc) >>> 0;
 }
 
-/** Modulo the polynomial. */
+/** Multiplies modulo the CRC polynomial. */
 function product(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
@@ -75,7 +76,7 @@ function product(a: number, b: number): number {
   return sum >>> 0;
 }
 
-/** x to the powers 1, 2, 4 and so on, which begin anew after 32 of them. */
+/** x to the powers 1, 2, 4 and so on. The sequence repeats after 32 entries. */
 const SQUARES: readonly number[] = (() => {
   const squares = [X];
   while (squares.length < 32) {

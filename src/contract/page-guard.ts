@@ -1,21 +1,21 @@
-// Keeps pages of other sites from calling masters and agents with the help of a browser that can reach them.
+// Protects masters and agents against cross-site request forgery and DNS rebinding.
 //
-// Programs are answered under whatever name they use. A request of a browser has to meet two conditions:
-// - The page that makes it is one of ours. Browsers name it (`Origin`) on everything that can change something, forms
-//   among it, and no page can leave that out.
-// - The name it came by (`Host`) was given to this server, or only the own network can resolve it. A foreign site can
-//   point its own name at this address, and its pages are then of the same origin as we are (DNS rebinding).
-// Over HTTPS and on the browser's own machine no name can be borrowed so. Only there browsers send `Sec-Fetch-Site`, and
-// what they say with it is believed: a proxy with TLS needs no setting.
+// Non-browser clients may use any host name. A browser request must meet two conditions:
+// - Its `Origin` is ours. Browsers send that header with every request that can change state, including forms, and a
+//   page cannot suppress it.
+// - Its `Host` is a configured name of this server, or resolves only on a private network. Otherwise another site could
+//   point its own name at this address and become same-origin (DNS rebinding).
+// Rebinding is impossible over HTTPS and on localhost. Browsers send `Sec-Fetch-Site` only there, so that header is
+// trusted, and a TLS proxy needs no configuration.
 
-/** Setting of masters and agents that refusals name. */
+/** The master and agent flag that rejection messages mention. */
 const ALLOWED_HOSTS_FLAG = "--allowed-hosts";
-/** Characters of a name that a refusal repeats. */
+/** How many characters of a host name a rejection quotes. */
 const NAME_CHARACTERS_MAX = 255;
 
 /**
- * Endings of names that the public DNS does not have: whoever can answer for one is in the own network, and may call us
- * without a browser. From RFC 6761, 6762 (appendix G) and 8375; Mesos-DNS and Consul.
+ * Suffixes that do not exist in public DNS. An attacker who controls such a name is on the private network and needs no
+ * browser. From RFC 6761, 6762 (appendix G) and 8375, plus Mesos-DNS and Consul.
  */
 const OWN_NETWORK = [
   ...["localhost", "local", "internal", "intranet", "private", "corp", "home", "lan", "localdomain"],
@@ -25,19 +25,19 @@ const OWN_NETWORK = [
 export type PageHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 export interface PageGuardOptions {
-  /** `host` or `host:port` of this server and its fellows; pages of the latter may call too. */
+  /** `host` or `host:port` of this server and its peers. The peers are also allowed as origins. */
   own(): readonly string[];
-  /** What the operator allows besides. */
+  /** Additional hosts that the operator allows. */
   readonly allowed: readonly AllowedHost[];
 }
 
-/** The reason to refuse a request, or null. */
+/** Returns the reason to reject a request, or null. */
 export type PageGuard = (headers: PageHeaders) => string | null;
 
-/** A host as browsers write it: lower case, punycode, brackets around IPv6, no dot at the end. */
+/** A host as browsers normalize it: lower case, punycode, brackets around IPv6, no trailing dot. */
 export interface AllowedHost {
   readonly name: string;
-  /** "" if none is given. */
+  /** "" if unspecified. */
   readonly port: string;
 }
 
@@ -51,7 +51,7 @@ export function pageGuard({ own, allowed }: PageGuardOptions): PageGuard {
       return strangeName(asked?.name ?? String(host));
     if (origin === undefined) return null;
     const page = pageOf(String(origin));
-    if (page === null) return "Pages without an address (files, sandboxed frames) may not call this server";
+    if (page === null) return "Requests from an opaque origin (local files, sandboxed frames) are not allowed";
     const mayCall =
       (page.name === asked?.name && isPort(asked.port, page.port)) ||
       fellows.some((fellow) => fellow.port === page.port && fellow.name === page.name) ||
@@ -61,8 +61,8 @@ export function pageGuard({ own, allowed }: PageGuardOptions): PageGuard {
 }
 
 /**
- * Whether a page of another site could be behind the request. Browsers send `Accept-Language` with everything; fetch()
- * of Node does too, with `Sec-Fetch-Mode` and without `Sec-Fetch-Site`, as no browser does.
+ * Whether the request could come from another site's page. Browsers always send `Accept-Language`. Node's fetch() does
+ * too, but unlike a browser it sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`.
  */
 function mayBeForeign(headers: PageHeaders): boolean {
   const site = headers["sec-fetch-site"];
@@ -81,20 +81,20 @@ function isOwnName(asked: AllowedHost | null, known: readonly AllowedHost[]): bo
   );
 }
 
-/** `*.example.com` is every name below that one, `*` any name. */
+/** `*.example.com` matches all its subdomains, and `*` matches any name. */
 function matches(place: AllowedHost, name: string): boolean {
   if (place.name === "*") return true;
   return place.name.startsWith("*.") ? name.endsWith(place.name.slice(1)) : name === place.name;
 }
 
-/** Where no port is given any will do: some proxies leave it out of `Host`. */
+/** An unspecified port matches any port, because some proxies omit it from `Host`. */
 function isPort(given: string, port: string): boolean {
   return given === "" || given === port;
 }
 
 /**
- * What people write for a host: also its URL, `*.example.com` and `.example.com` for all below it, `*` for any.
- * @throws Error that names an entry which is none
+ * Accepts a host, a URL, `*.example.com` or `.example.com` for subdomains, and `*` for any host.
+ * @throws Error that names the invalid entry
  */
 export function readAllowedHosts(texts: readonly string[]): readonly AllowedHost[] {
   return texts.map(readAllowedHost);
@@ -109,7 +109,7 @@ function readAllowedHost(text: string): AllowedHost {
   const place = placeOf(bare);
   if (place !== null) return place;
   throw new Error(
-    `${ALLOWED_HOSTS_FLAG}: "${text}" is no host; say tepui.example.com, host:port or *.example.com`,
+    `${ALLOWED_HOSTS_FLAG}: "${text}" is not a valid host; use tepui.example.com, host:port or *.example.com`,
   );
 }
 
@@ -141,14 +141,14 @@ function withoutDot(name: string): string {
 function strangeName(host: string): string {
   const name = host.slice(0, NAME_CHARACTERS_MAX);
   return (
-    `This server does not know itself as '${name}', and a page of another site may have led the browser here. ` +
-    `If the name is right, start the server with ${ALLOWED_HOSTS_FLAG} ${name}`
+    `Unknown host '${name}': the request was rejected to prevent DNS rebinding. ` +
+    `If the name is correct, start the server with ${ALLOWED_HOSTS_FLAG} ${name}`
   );
 }
 
 function strangePage(origin: string, { name }: AllowedHost): string {
   return (
-    `Pages of ${origin.slice(0, NAME_CHARACTERS_MAX)} may not call this server. ` +
-    `If they are yours, start it with ${ALLOWED_HOSTS_FLAG} ${name.slice(0, NAME_CHARACTERS_MAX)}`
+    `Requests from origin ${origin.slice(0, NAME_CHARACTERS_MAX)} are not allowed. ` +
+    `To allow them, start the server with ${ALLOWED_HOSTS_FLAG} ${name.slice(0, NAME_CHARACTERS_MAX)}`
   );
 }

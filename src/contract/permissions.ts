@@ -1,4 +1,4 @@
-// What calls need, of whom: masters and agents name it in their tables, in the words of src/access, which decides about it.
+// The permission types that the API tables use. src/access defines and evaluates them.
 import type { Permission, Subject } from "../access/actions.ts";
 
 export type { Permission, Subject } from "../access/actions.ts";

@@ -1,5 +1,6 @@
-// Protobuf bytes to a message. Unknown fields, unknown enum values and fields of the wrong wire type are skipped, and a
-// message that comes in pieces is merged, as the protobuf encoding prescribes. Missing fields are looked for elsewhere.
+// Decodes protobuf. As the encoding specifies, unknown fields, unknown enum values and fields with the wrong wire type
+// are skipped, and repeated occurrences of a message field are merged. Required fields are checked in
+// missing-fields.ts.
 import protobuf from "protobufjs/minimal.js";
 import { present } from "../kernel/assert.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";
@@ -33,10 +34,12 @@ const readers: Readonly<Record<ScalarKind, (reader: protobuf.Reader) => unknown>
   bytes: (reader) => reader.bytes().slice(),
 };
 
-/** Asked for by those who carry messages on as they came: the encoded forms of one type's messages within another. */
+/** Collects the original bytes of the nested messages of one type, for callers that forward them unchanged. */
 export interface EncodedForms {
   readonly of: MessageDescriptor;
-  /** By the decoded message; null until there is one. Items of lists only: another message may come in pieces. */
+  /**
+   * Keyed by decoded message; null while empty. Covers only items of repeated fields, since other fields may be split.
+   */
   found: Map<object, EncodedMessage> | null;
 }
 
@@ -55,7 +58,7 @@ class Reader extends protobuf.Reader {
   }
 }
 
-/** The message in the bytes. Throws WireError, or an Error of the reader's, if they are none. */
+/** @throws WireError, or the reader's Error, if the bytes are malformed */
 export function readProtobuf(
   type: MessageDescriptor,
   bytes: Uint8Array,
@@ -81,7 +84,7 @@ function readFields(
     const known = field !== undefined && readField(reader, tag & 7, field, message, depth);
     if (!known) reader.skipType(tag & 7, depth, tag >>> 3);
   }
-  if (reader.pos !== end) fail("a field does not end with its message");
+  if (reader.pos !== end) fail("a field extends past the end of its message");
 }
 
 /** Reads the field's value into the message; false if the wire type is not the field's. */
@@ -126,17 +129,17 @@ function readNested(
 function nestedEnd(reader: Reader): number {
   const length = reader.size();
   const end = reader.pos + length;
-  if (end > reader.len) fail("a length reaches beyond the end");
+  if (end > reader.len) fail("a length extends past the end of the input");
   return end;
 }
 
 function readPacked(reader: Reader, field: FieldDescriptor, message: UntypedMessage): void {
   const end = nestedEnd(reader);
   while (reader.pos < end) store(message, field, readValue(reader, field));
-  if (reader.pos !== end) fail("a packed field does not end with its length");
+  if (reader.pos !== end) fail("a packed field does not match its length");
 }
 
-/** Undefined for a number that the enum does not have. */
+/** Returns undefined for an unknown enum number. */
 function readValue(reader: Reader, field: FieldDescriptor): unknown {
   const { type } = field;
   if (type.kind === "scalar") return readers[type.scalar](reader);
@@ -154,7 +157,7 @@ function readMapEntry(
   if (wireType !== LENGTH_DELIMITED) return false;
   const end = nestedEnd(reader);
   const entry: UntypedMessage = {};
-  readFields(reader, end, present(field.entry, "entry of a map"), entry, depth + 1);
+  readFields(reader, end, present(field.entry, "map entry"), entry, depth + 1);
   const map = (message[field.name] ?? {}) as UntypedMessage;
   message[field.name] = map;
   const value = entry.value ?? emptyMapValue(field);
@@ -172,7 +175,7 @@ function safeInteger(long: Long | number): number {
   if (typeof long === "number") return long;
   const high = long.unsigned ? long.high >>> 0 : long.high;
   const value = high * 0x1_0000_0000 + (long.low >>> 0);
-  if (!Number.isSafeInteger(value)) fail("a 64-bit integer is beyond 2^53 - 1");
+  if (!Number.isSafeInteger(value)) fail("a 64-bit integer exceeds 2^53 - 1");
   return value;
 }
 

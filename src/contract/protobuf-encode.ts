@@ -1,25 +1,25 @@
-// A message to protobuf bytes, fields in ascending order of their numbers. A message that does not fit its type is a
-// programmer error.
+// Encodes a message as protobuf, with fields in ascending order. A message that does not match its type is a programmer
+// error.
 import { present } from "../kernel/assert.ts";
 import { ProtobufWriter } from "./protobuf-writer.ts";
 import { checkScalar, refuseEnumValue, refuseMissing } from "./scalar-check.ts";
 import type { FieldDescriptor, FieldType, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 
-/** The bytes of the message. Throws InvariantError if the message is not of the type. */
+/** @throws InvariantError if the message does not match the type */
 export function writeProtobuf(type: MessageDescriptor, message: UntypedMessage): Uint8Array {
   const writer = new ProtobufWriter();
   writeFields(writer, type, message);
   return writer.finish();
 }
 
-/** The field with its number before it; of a list all items. Nothing if it is not there. */
+/** Encodes one field with its tag, or all items of a repeated field. Empty if the value is undefined. */
 export function writeProtobufField(field: FieldDescriptor, value: unknown): Uint8Array {
   const writer = new ProtobufWriter();
   if (value !== undefined) writeField(writer, field, value);
   return writer.finish();
 }
 
-/** What stands before the bytes of a message that is a field of another one. */
+/** Encodes the tag and length that precede a nested message. */
 export function protobufFieldHead(field: FieldDescriptor, byteLength: number): Uint8Array {
   const writer = new ProtobufWriter();
   writer.uint((field.number << 3) | 2);
@@ -49,7 +49,7 @@ function writeField(writer: ProtobufWriter, field: FieldDescriptor, value: unkno
 function writeMapEntry(writer: ProtobufWriter, field: FieldDescriptor, key: string, value: unknown): void {
   writer.uint((field.number << 3) | 2);
   const lengthAt = writer.beginMessage();
-  writeFields(writer, present(field.entry, "entry of a map", { field: field.name }), { key, value });
+  writeFields(writer, present(field.entry, "map entry", { field: field.name }), { key, value });
   writer.endMessage(lengthAt);
 }
 
@@ -71,7 +71,7 @@ function writeValue(writer: ProtobufWriter, number: number, type: FieldType, val
 
 type ScalarWriter = (writer: ProtobufWriter, tag: number, value: unknown) => void;
 
-/** @param wireType 0 varint, 1 eight bytes, 2 with its length before it */
+/** @param wireType 0 varint, 1 fixed 64-bit, 2 length-delimited */
 function scalar<Value>(
   wireType: 0 | 1 | 2,
   write: (writer: ProtobufWriter, value: Value) => void,

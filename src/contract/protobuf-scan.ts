@@ -1,5 +1,5 @@
-// Protobuf bytes looked at where they lie: whether they are a message as our own encoder would write it, and where its
-// fields are, without making an object of it. Stricter than the decoder: what it does not know is no message for it.
+// Scans protobuf bytes in place, without decoding them, to locate fields and to check that the bytes are canonical
+// (what our encoder would write). Stricter than the decoder: unknown fields are not canonical.
 import { isUtf8 } from "node:buffer";
 import { PROTOBUF_DEPTH_MAX } from "./limits.ts";
 import type { FieldDescriptor, MessageDescriptor, ScalarKind } from "./schema.ts";
@@ -8,7 +8,7 @@ export const VARINT = 0;
 export const EIGHT_BYTES = 1;
 export const LENGTH_DELIMITED = 2;
 
-/** Bits of a varint that are kept: whole numbers up to 2^49 are exact; a longer one is none of ours. */
+/** The longest varint that is read. It covers integers below 2^49; longer ones count as not canonical. */
 const VARINT_BYTES_MAX = 7;
 const INT32_MAX = 0x7fff_ffff;
 const UINT32_MAX = 0xffff_ffff;
@@ -38,8 +38,8 @@ const scalarsMax: Readonly<Record<ScalarKind, number>> = {
 };
 
 /**
- * A place in the bytes. Past the end, or at a varint that is too long or longer than its number needs, `ok` turns to false
- * and zeros are read.
+ * A cursor over the bytes. Past the end, or at a varint that is too long or not minimal, `ok` becomes false and reads
+ * return 0.
  */
 export class ProtobufScan {
   readonly bytes: Uint8Array;
@@ -69,7 +69,7 @@ export class ProtobufScan {
     return 0;
   }
 
-  /** Passes a value of the wire type; a group is none of ours. */
+  /** Skips a value. Groups are not supported. */
   skip(wireType: number): void {
     if (wireType === LENGTH_DELIMITED) this.forward(this.varint());
     else if (wireType === EIGHT_BYTES) this.forward(8);
@@ -83,12 +83,12 @@ export class ProtobufScan {
   }
 }
 
-/** Whether the bytes are a message of the type and have all required fields, also in the messages within it. */
+/** Whether the bytes are a canonical message of the type with all required fields, including in nested messages. */
 export function isCanonical(type: MessageDescriptor, bytes: Uint8Array): boolean {
   return isMessage(new ProtobufScan(bytes), bytes.length, type, 0);
 }
 
-/** Fields in ascending order, and only a list's more than once: so nothing is said twice. */
+/** Fields must be in ascending order, and only repeated fields may occur more than once. */
 function isMessage(scan: ProtobufScan, end: number, type: MessageDescriptor, depth: number): boolean {
   if (depth > PROTOBUF_DEPTH_MAX) return false;
   let last = 0;
@@ -113,7 +113,7 @@ function hasRequired(type: MessageDescriptor, seen: number): boolean {
   return true;
 }
 
-/** A map is left to the decoder. */
+/** Maps count as not canonical and are left to the decoder. */
 function isField(
   scan: ProtobufScan,
   end: number,
@@ -133,7 +133,7 @@ function isField(
   return isScalar(scan, end, wireType, scalarsMax[type.scalar]);
 }
 
-/** Others than the decoder, which replaces what is no UTF-8, refuse a message with such a text. */
+/** Our decoder replaces invalid UTF-8, but other decoders reject the message. */
 function isText(scan: ProtobufScan, end: number): boolean {
   const textEnd = scan.varint() + scan.at;
   if (!scan.ok || textEnd > end) return false;

@@ -1,10 +1,10 @@
-// The bytes of one protobuf message as they grow: varints, fixed numbers, texts, and messages within it, whose length is
-// put before them once it is known. Knows no schema. Written by hand because updates to frameworks are the most frequent
-// thing that a master encodes: half the time that protobufjs' writer takes.
+// A schema-less protobuf writer: varints, fixed-size numbers, strings, and nested messages, whose length is filled in
+// afterwards. Written by hand because status updates are the master's most frequent encoding work; it takes half the
+// time of protobufjs' writer.
 
 const FIRST_BYTES = 2048;
 const VARINT_BYTES_MAX = 10;
-/** Shorter texts are tried as ASCII, byte by byte; a call to Node's encoder costs more. */
+/** Shorter strings are first tried as ASCII, byte by byte, which is cheaper than calling Node's encoder. */
 const SHORT_TEXT_UNITS_MAX = 64;
 const ONE_BYTE_LENGTH_MAX = 0x7f;
 const UINT32_SPAN = 2 ** 32;
@@ -13,12 +13,12 @@ export class ProtobufWriter {
   #bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #at = 0;
 
-  /** What was written. Nothing may be written after it. */
+  /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#at);
   }
 
-  /** @param value a whole number from 0 to 2^53 - 1 */
+  /** @param value an integer from 0 to 2^53 - 1 */
   uint(value: number): void {
     this.#reserve(VARINT_BYTES_MAX);
     while (value >= UINT32_SPAN) {
@@ -34,13 +34,13 @@ export class ProtobufWriter {
     }
   }
 
-  /** @param value a whole number within ±(2^53 - 1); a negative one takes ten bytes */
+  /** @param value an integer within ±(2^53 - 1); a negative one takes ten bytes */
   int(value: number): void {
     if (value >= 0) this.uint(value);
     else this.bigInt(BigInt(value));
   }
 
-  /** Of 64 bits, in two's complement. */
+  /** Writes 64 bits in two's complement. */
   bigInt(value: bigint): void {
     this.#reserve(VARINT_BYTES_MAX);
     let rest = BigInt.asUintN(64, value);
@@ -53,7 +53,7 @@ export class ProtobufWriter {
     this.#at = this.#bytes.writeDoubleLE(value, this.#at);
   }
 
-  /** With its length before it. */
+  /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length);
     this.#reserve(value.length);
@@ -61,12 +61,12 @@ export class ProtobufWriter {
     this.#at += value.length;
   }
 
-  /** With its length before it. */
+  /** Writes a length-prefixed string. */
   text(value: string): void {
     if (value.length > SHORT_TEXT_UNITS_MAX || !this.#writeAscii(value)) this.#writeUtf8(value);
   }
 
-  /** Where the length of a message will be, for `endMessage`; what is written until then is the message. */
+  /** Starts a nested message. Returns the position of its length, for `endMessage`. */
   beginMessage(): number {
     this.#reserve(1);
     return this.#at++;
@@ -87,7 +87,7 @@ export class ProtobufWriter {
     this.#at = end + lengthBytes - 1;
   }
 
-  /** @returns whether the text was written: false if a character of it is not ASCII */
+  /** @returns false, without writing, if the string is not ASCII */
   #writeAscii(value: string): boolean {
     this.#reserve(1 + value.length);
     const bytes = this.#bytes;

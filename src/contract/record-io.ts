@@ -1,5 +1,5 @@
-// RecordIO, the framing of Mesos' streams: `<decimal length>\n<bytes>`, again and again, with nothing in between. HTTP
-// chunks have nothing to do with it.
+// RecordIO, the framing of Mesos' streams: a sequence of `<decimal length>\n<bytes>` records. It is independent of
+// HTTP chunk boundaries.
 import { assert } from "../kernel/assert.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { RECORD_BYTES_MAX, RECORD_LENGTH_DIGITS_MAX } from "./limits.ts";
@@ -8,9 +8,9 @@ const NEWLINE = 0x0a;
 const DIGIT_ZERO = 0x30;
 const DIGIT_NINE = 0x39;
 
-/** One record with its length before it; an empty record does not exist. */
+/** Prefixes a record with its length. Records must not be empty. */
 export function encodeRecord(record: Uint8Array): Uint8Array {
-  assert(record.length > 0, "a record has bytes");
+  assert(record.length > 0, "a record must not be empty");
   const head = `${record.length}\n`;
   const framed = Buffer.allocUnsafe(head.length + record.length);
   framed.write(head, 0, "latin1");
@@ -18,10 +18,10 @@ export function encodeRecord(record: Uint8Array): Uint8Array {
   return framed;
 }
 
-/** Takes a stream in pieces of any size and gives its records. Owns the bytes of the record that is not yet complete. */
+/** Splits a stream that arrives in arbitrary chunks into records. Buffers the incomplete record. */
 export class RecordDecoder {
   readonly #recordBytesMax: number;
-  /** Digits seen of the length being read, and its value so far; the length of the open record once it is open. */
+  /** The digit count and value of the length prefix read so far. */
   #digits = 0;
   #length = 0;
   #open = false;
@@ -35,8 +35,8 @@ export class RecordDecoder {
   }
 
   /**
-   * The records that the piece completes, as copies. After an error every further call gives the same error; records
-   * that came in the same piece before it are lost with the stream.
+   * Returns copies of the records that the chunk completes. After an error, every call returns that error, and earlier
+   * records of the same chunk are discarded.
    */
   push(piece: Uint8Array): Result<readonly Uint8Array[], string> {
     const records: Uint8Array[] = [];
@@ -47,7 +47,7 @@ export class RecordDecoder {
     return this.#failure === undefined ? ok(records) : err(this.#failure);
   }
 
-  /** Whether the stream may end here: no record has begun. */
+  /** Whether the stream is at a record boundary and may end here. */
   isBetweenRecords(): boolean {
     return !this.#open && this.#digits === 0;
   }
@@ -59,19 +59,19 @@ export class RecordDecoder {
         this.#begin();
         return at + 1;
       }
-      if (byte < DIGIT_ZERO || byte > DIGIT_NINE) return this.#fail("a record's length is no number", piece);
+      if (byte < DIGIT_ZERO || byte > DIGIT_NINE) return this.#fail("the record length is not a number", piece);
       if (++this.#digits > RECORD_LENGTH_DIGITS_MAX)
-        return this.#fail("a record's length is too long", piece);
+        return this.#fail("the record length has too many digits", piece);
       this.#length = this.#length * 10 + byte - DIGIT_ZERO;
     }
     return piece.length;
   }
 
   #begin(): void {
-    if (this.#digits === 0) this.#failure = "a record's length is missing";
-    else if (this.#length === 0) this.#failure = "a record of length 0";
+    if (this.#digits === 0) this.#failure = "the record length is missing";
+    else if (this.#length === 0) this.#failure = "the record length is 0";
     else if (this.#length > this.#recordBytesMax) {
-      this.#failure = `a record of ${this.#length} bytes, of which ${this.#recordBytesMax} are allowed`;
+      this.#failure = `the record length ${this.#length} exceeds the limit of ${this.#recordBytesMax} bytes`;
     }
     this.#open = true;
   }
@@ -85,7 +85,7 @@ export class RecordDecoder {
     return at + part.length;
   }
 
-  /** Grows with what has come, not with what was announced. */
+  /** Grows with the received bytes, not with the announced length. */
   #reserve(needed: number): void {
     if (needed <= this.#buffer.length) return;
     const grown = new Uint8Array(Math.min(this.#length, Math.max(needed, this.#buffer.length * 2)));

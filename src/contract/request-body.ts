@@ -1,11 +1,11 @@
-// Reads a request's body, up to a bound: for masters and agents.
+// Reads a request body up to a size limit, for masters and agents.
 import type { IncomingMessage } from "node:http";
 import { REFUSED_BODY_BYTES_MAX } from "./limits.ts";
 
 export type Body =
   | { readonly kind: "whole"; readonly bytes: Uint8Array }
   | { readonly kind: "too-large" }
-  /** The client has gone; nobody waits for an answer. */
+  /** The client disconnected, so no response is needed. */
   | { readonly kind: "aborted" };
 
 /** Never rejects. */
@@ -14,9 +14,9 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bo
 }
 
 /**
- * The same for calls that come by the ten thousand a second: `done` is called once, without a promise. What is too large
- * is read on and thrown away: many clients look for the answer only when they have sent everything, and a connection that
- * closes before takes the answer with it.
+ * The callback form of `readBody`, for high request rates. `done` is called once. An oversized body is drained and
+ * discarded: many clients read the response only after sending everything, and closing the connection earlier would
+ * lose the response.
  */
 export function takeBody(request: IncomingMessage, bytesMax: number, done: (body: Body) => void): void {
   let bytes: Uint8Array = NOTHING;
@@ -47,8 +47,8 @@ export function takeBody(request: IncomingMessage, bytesMax: number, done: (body
 }
 
 /**
- * Calls back at once, or when the client has sent all: where the connection ends with the answer, what still comes would
- * break it off, and the answer would be lost with it.
+ * Calls `respond` immediately, unless the response will close the connection. In that case it drains the body first,
+ * because unread data would reset the connection and lose the response.
  */
 export function whenHeard(request: IncomingMessage, answer: () => void): void {
   if (request.complete || !endsConnection(request) || !hasBody(request)) {
@@ -75,5 +75,5 @@ const NOTHING = new Uint8Array(0);
 const TOO_LARGE: Body = { kind: "too-large" };
 const ABORTED: Body = { kind: "aborted" };
 
-/** An error that nobody listens to would end the process. */
+/** An `error` event without a listener would crash the process. `close` always follows it. */
 function closeFollows(): void {}

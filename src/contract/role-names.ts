@@ -1,11 +1,11 @@
-// Roles as clients choose them: what Mesos takes and what it says otherwise.
+// Validates role names, with Mesos' rules and error texts.
 import { ROLE_CHARACTERS_MAX, ROLE_LEVELS_MAX } from "./limits.ts";
 
 /** Backspace, the ASCII white space, and delete. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the rule is about these very characters.
 const BAD_IN_ROLE = /[\x08-\x0d\x20\x7f]/;
 
-/** What is wrong with a role's path, null if it is good. */
+/** Returns the validation error of a role's path, or null. */
 export function problemOfRole(role: string): string | null {
   if (role === "*") return null;
   if (role.length > ROLE_CHARACTERS_MAX)

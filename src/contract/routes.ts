@@ -1,9 +1,9 @@
-// Which route a path belongs to, as Mesos finds it: the longest one that begins the path, component by component. So clients
-// reach `/api/v1` by `/api/v1/operator` too, and `/slaves` by `/slaves/ID`.
+// Routes by longest prefix of path components, as Mesos does. So `/api/v1/operator` matches `/api/v1`, and `/slaves/ID`
+// matches `/slaves`.
 
 export interface Routed<Route> {
   readonly route: Route;
-  /** What follows the route in the path: "", or from a slash on. */
+  /** The rest of the path after the route: empty, or starting with a slash. */
   readonly rest: string;
 }
 

@@ -1,5 +1,5 @@
-// What the values of a message may be, in the form that they have in memory, and how the encoders refuse others: a
-// message to be encoded comes from our own code.
+// Checks in-memory field values against their types. The encoders throw InvariantError, because the messages that they
+// encode come from our own code.
 import { InvariantError } from "../kernel/assert.ts";
 import type { EnumType, FieldDescriptor, MessageDescriptor, ScalarKind } from "./schema.ts";
 
@@ -20,18 +20,18 @@ const checks: Readonly<Record<ScalarKind, (value: unknown) => boolean>> = {
   bytes: (value) => value instanceof Uint8Array,
 };
 
-/** Whether the value is one of the kind and within its range. */
+/** Whether the value has the scalar type and is within its range. */
 export function isScalarOf(kind: ScalarKind, value: unknown): boolean {
   return checks[kind](value);
 }
 
-/** Throws InvariantError unless the value is one of the kind. */
+/** @throws InvariantError unless the value has the scalar type */
 export function checkScalar(kind: ScalarKind, value: unknown): void {
-  if (!checks[kind](value)) throw new InvariantError("not a value of the scalar", { kind, value });
+  if (!checks[kind](value)) throw new InvariantError("invalid scalar value", { kind, value });
 }
 
 export function refuseEnumValue(type: EnumType, value: unknown): never {
-  throw new InvariantError("not a value of the enum", { enum: type.name, value });
+  throw new InvariantError("invalid enum value", { enum: type.name, value });
 }
 
 export function refuseMissing(type: MessageDescriptor, field: FieldDescriptor): never {

@@ -1,8 +1,10 @@
-// Descriptors of the messages: what the codecs walk along. The generated rows are linked here once, when the module is
-// loaded. Text forms are left to the codecs.
+// The message descriptors that drive the codecs. They are built once, at module load, from the generated rows.
 import { assert, present } from "../kernel/assert.ts";
 
-/** Scalars of the schema. `nanoseconds` is an int64 kept as a bigint; other 64-bit integers are numbers within ±(2^53 - 1). */
+/**
+ * The schema's scalar types. `nanoseconds` is an int64 represented as a bigint; other 64-bit integers are numbers
+ * within ±(2^53 - 1).
+ */
 export type ScalarKind =
   | "double"
   | "int32"
@@ -16,7 +18,10 @@ export type ScalarKind =
 
 export type FieldLabel = "required" | "optional" | "repeated" | "map";
 
-/** `[name, number, label, type, facts]`; type is a scalar, or the name of an enum or message. Maps have string keys. */
+/**
+ * `[name, number, label, type, options]`. The type is a scalar, or the name of an enum or message. Maps have string
+ * keys.
+ */
 export type FieldRow = readonly [string, number, FieldLabel, string, FieldFacts?];
 
 export interface FieldFacts {
@@ -32,7 +37,7 @@ export type EnumNumbers = Readonly<Record<string, number>>;
 
 export interface EnumType {
   readonly name: string;
-  /** Without a prototype: a name that is not the enum's gives undefined. */
+  /** Has no prototype, so any unknown name gives undefined. */
   readonly numbers: EnumNumbers;
   readonly names: ReadonlyMap<number, string>;
 }
@@ -47,38 +52,38 @@ export interface FieldDescriptor {
   readonly number: number;
   readonly label: FieldLabel;
   readonly type: FieldType;
-  /** Default that Mesos writes in JSON when the field is not set: only explicit ones of fields not deprecated. */
+  /** The default that Mesos writes in JSON for an unset field. Only explicit defaults of non-deprecated fields. */
   readonly jsonDefault: string | number | boolean | undefined;
   /** The other fields of its oneof. */
   readonly rivals: readonly string[];
-  /** Of a map: the message that each of its entries is in protobuf, with the fields `key` and `value`. */
+  /** For a map: the protobuf entry message, with the fields `key` and `value`. */
   readonly entry: MessageDescriptor | undefined;
-  /** Of a list: Mesos writes it in JSON even when it is empty. */
+  /** For a repeated field: Mesos writes it in JSON even when it is empty. */
   readonly listedWhenEmpty: boolean;
 }
 
 export interface MessageDescriptor {
-  /** As in Tepui's types: `SchedulerCallAccept`. */
+  /** The TypeScript name: `SchedulerCallAccept`. */
   readonly name: string;
-  /** As in protobuf: `mesos.v1.scheduler.Call.Accept`. */
+  /** The protobuf name: `mesos.v1.scheduler.Call.Accept`. */
   readonly fullName: string;
   readonly fields: readonly FieldDescriptor[];
   readonly byName: ReadonlyMap<string, FieldDescriptor>;
   readonly byNumber: readonly (FieldDescriptor | undefined)[];
-  /** Whether it or any message in it has a required field. */
+  /** Whether this message or a nested message has a required field. */
   readonly requires: boolean;
-  /** The fields because of which that is so. */
+  /** The fields that are required or contain required fields. */
   readonly requiring: readonly FieldDescriptor[];
 }
 
 declare const shape: unique symbol;
 
-/** A message's descriptor that knows the TypeScript type of the message. */
+/** A descriptor that carries the message's TypeScript type. */
 export interface MessageType<Message> extends MessageDescriptor {
   readonly [shape]?: (message: Message) => Message;
 }
 
-/** A message while its type is not known at compile time: field name to value, absent when not set. */
+/** A message whose type is unknown at compile time: values by field name, absent when unset. */
 export type UntypedMessage = { [field: string]: unknown };
 
 const SCALARS: ReadonlySet<string> = new Set([
@@ -104,8 +109,9 @@ interface Draft {
 }
 
 /**
- * Makes descriptors out of rows, of which each names its messages and enums. Throws InvariantError on an unknown name.
- * @param listedWhenEmpty lists that Mesos writes in JSON even when they are empty, as `Message.field`
+ * Builds descriptors from the generated rows and resolves their type names.
+ * @param listedWhenEmpty repeated fields that Mesos writes in JSON even when empty, as `Message.field`
+ * @throws InvariantError on an unknown type name
  */
 export function linkSchema(
   messages: Readonly<Record<string, MessageRow>>,
@@ -115,7 +121,7 @@ export function linkSchema(
   const enumTypes = new Map(Object.entries(enums).map(([name, numbers]) => [name, enumType(name, numbers)]));
   const drafts = new Map(Object.entries(messages).map(([name, [fullName]]) => [name, draft(name, fullName)]));
   for (const [name, [, rows]] of Object.entries(messages)) {
-    const message = present(drafts.get(name), "message of the schema", { name });
+    const message = present(drafts.get(name), "schema message", { name });
     for (const row of rows) {
       const listed = listedWhenEmpty.has(`${name}.${row[0]}`);
       addField(message, { ...linkField(row, rows, drafts, enumTypes), listedWhenEmpty: listed });
@@ -186,7 +192,7 @@ function linkType(
   const enumOfField = enums.get(type);
   if (enumOfField !== undefined) return { kind: "enum", enum: enumOfField };
   const message = drafts.get(type);
-  assert(message !== undefined, "type of the schema", { type });
+  assert(message !== undefined, "unknown type in the schema", { type });
   return { kind: "message", message };
 }
 
@@ -194,7 +200,7 @@ function isScalar(type: string): type is ScalarKind {
   return SCALARS.has(type);
 }
 
-/** Messages refer to each other in circles, so the property spreads until nothing changes. */
+/** Message types can be recursive, so this iterates to a fixed point. */
 function markRequires(messages: readonly Draft[]): void {
   let changed = true;
   while (changed) {
@@ -207,7 +213,7 @@ function markRequires(messages: readonly Draft[]): void {
   }
 }
 
-/** When it is known which messages have a requirement. */
+/** Must run after `markHasRequired`. */
 function gatherRequiring(messages: readonly Draft[]): void {
   for (const message of messages) message.requiring = message.fields.filter(bringsRequirement);
 }

@@ -1,4 +1,4 @@
-// The part of src/access that the services need: they hold the paths that the masters' ACLs are about.
+// Re-exports the parts of src/access that the services framework needs to apply the masters' ACLs to its own paths.
 export {
   pathOfJob,
   pathOfSecret,

@@ -1,16 +1,16 @@
-// What a request shows of who makes it: the header Authorization, or the certificate that its connection began with.
+// Extracts the credential that a request presents: its Authorization header, or the connection's client certificate.
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Proof, proofIn } from "./authorization.ts";
 import { type CertificateFacts, certificateFacts } from "./certificate-facts.ts";
 
-/** Signed by the cluster's authority. */
+/** A client certificate signed by the cluster's CA. */
 export interface CertificateProof extends CertificateFacts {
   readonly kind: "certificate";
 }
 
-/** The header by which an agent that asks a master whose a token is says its own id. */
+/** The header in which an agent sends its id when it asks a master to verify a token. */
 export const ASKING_AGENT = "tepui-agent";
 
 const known: WeakMap<Socket, CertificateProof | null> = new WeakMap();
@@ -24,12 +24,12 @@ export function shownBy({
   return certificateOf(socket) ?? "nothing";
 }
 
-/** The certificate by which somebody has been known on this connection; undefined if nobody was. */
+/** The certificate that was used as a credential on this connection, if any. */
 export function shownOn(socket: Socket): CertificateProof | undefined {
   return known.get(socket) ?? undefined;
 }
 
-/** The certificate that the connection began with, whether anybody is known by it or by something else; null if there is none. */
+/** The connection's verified client certificate, whether or not it was used as a credential. Null if there is none. */
 export function certificateOn(socket: Socket): CertificateFacts | null {
   const certificate = isTls(socket) && socket.authorized ? socket.getPeerX509Certificate() : undefined;
   return certificate === undefined ? null : certificateFacts(certificate);

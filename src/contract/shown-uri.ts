@@ -1,7 +1,7 @@
-// Addresses of files that commands need, as anybody may see them: such an address can hold a password, or be one.
+// Redacts the URIs of files to fetch, which can contain passwords or tokens.
 import type { CommandInfo } from "./types.ts";
 
-/** For people and logs: without user, password and query, any of which may be a secret. */
+/** Removes the user, password and query, for display and logs. */
 export function shownUri(value: string): string {
   const address = addressOf(value);
   if (address === null) return value.trim();
@@ -9,19 +9,19 @@ export function shownUri(value: string): string {
   return `${scheme}${path}${query === "" ? "" : "?…"}`;
 }
 
-/** With its files' addresses as they may be shown. */
+/** Returns the command with its URIs redacted. */
 export function shownCommand(command: CommandInfo): CommandInfo {
   if (command.uris === undefined) return command;
   return { ...command, uris: command.uris.map((uri) => ({ ...uri, value: shownUri(uri.value) })) };
 }
 
-/** Null for a path on the agent, which has no secrets, and may have any of these characters in it. */
+/** Returns null for a local path, which has no secrets and may contain any of these characters. */
 export function addressOf(value: string): { scheme: string; path: string; query: string } | null {
   const text = value.trim();
   const match = /^(?!file:)([a-z][a-z0-9+.-]*:\/\/)([^?#]*)(.*)$/is.exec(text);
   if (match === null) return null;
   const [, scheme = "", place = "", query = ""] = match;
-  // A slash in a password makes it no URL, and no less a password.
+  // A slash in the password makes the URL invalid, but the password must still be removed.
   const userinfo = URL.canParse(text) ? /^[^/]*@/ : /^.*@/s;
   return { scheme, path: place.replace(userinfo, ""), query };
 }

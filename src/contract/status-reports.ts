@@ -1,7 +1,7 @@
-// The frame in which an agent reports statuses to its master, the most frequent one: laid out by hand, so that a status is
-// carried and not unpacked. A tag that no msgpack value begins with; then each report: u8 number of the latest state, u8
-// length of the framework's id, u32 length of the status, u32 length of its data plus one (0: it has none), big-endian,
-// and the three in that order.
+// The frame in which an agent reports statuses to the master. It is the most frequent frame, and has a custom layout so
+// that statuses need not be decoded. It starts with a tag byte that msgpack never uses. Each report has a big-endian
+// header (u8 latest state, u8 framework id length, u32 status length, u32 data length plus one, or 0 for no data),
+// followed by the framework id, the status and the data.
 
 import type { StatusReport } from "./agent-protocol.ts";
 import { STATUSES_PER_FRAME_MAX } from "./agent-protocol.ts";
@@ -23,7 +23,7 @@ export interface ReceivedReport extends ReadStatus {
 const TAG = 0xc1;
 const HEAD_BYTES = 10;
 
-/** @throws RangeError for a framework's id of more than 255 bytes, which no master gives */
+/** @throws RangeError if a framework id exceeds 255 bytes, which master-assigned ids never do */
 export function encodeReports(reports: readonly StatusReport[]): Uint8Array {
   const parts = reports.map((report) => ({ ...report, encoded: encodeStatus(report.status) }));
   let size = 1;
@@ -41,8 +41,9 @@ export function isReportsFrame(frame: Uint8Array): boolean {
 }
 
 /**
- * The reports; null if the frame is not whole or holds too many. Statuses are views of a copy of the frame, which holds
- * little else; a small one is in Node's pool, for an allocation of its own costs ten times as much.
+ * Returns null if the frame is malformed or has too many reports. The statuses are views into a copy of the frame,
+ * which contains little else. Small copies use Node's buffer pool, because a separate allocation costs ten times as
+ * much.
  */
 export function decodeReports(frame: Uint8Array): readonly ReceivedReport[] | null {
   const bytes = Buffer.allocUnsafe(frame.byteLength);
@@ -70,7 +71,7 @@ function reportBytes(frameworkId: string, { bytes, data }: EncodedStatus): numbe
   return HEAD_BYTES + Buffer.byteLength(frameworkId) + bytes.length + (data?.length ?? 0);
 }
 
-/** @returns where the next report goes */
+/** @returns the offset of the next report */
 function writeReport(
   frame: Buffer,
   start: number,

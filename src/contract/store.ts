@@ -1,7 +1,7 @@
-// How the decoders put a value into a message.
+// Helpers with which the decoders set message fields.
 import type { FieldDescriptor, UntypedMessage } from "./schema.ts";
 
-/** Appends to a list, or sets a field and unsets the others of its oneof; undefined stores nothing. */
+/** Appends to a repeated field, or sets a field and clears the rest of its oneof. Ignores undefined. */
 export function store(message: UntypedMessage, field: FieldDescriptor, value: unknown): void {
   if (value === undefined) return;
   if (field.label === "repeated") {
@@ -14,13 +14,13 @@ export function store(message: UntypedMessage, field: FieldDescriptor, value: un
   message[field.name] = value;
 }
 
-/** Sets an own property whatever its name: `__proto__` too is a key like any other. */
+/** Sets an own property, even one named `__proto__`. */
 export function setOwn(target: UntypedMessage, key: string, value: unknown): void {
   if (key !== "__proto__") target[key] = value;
   else Object.defineProperty(target, key, { value, enumerable: true, configurable: true, writable: true });
 }
 
-/** Value of a map's entry that brings none. Values of maps are messages or strings. */
+/** The default value of a map entry. Map values are messages or strings. */
 export function emptyMapValue(field: FieldDescriptor): unknown {
   return field.type.kind === "message" ? {} : "";
 }

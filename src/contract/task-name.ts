@@ -1,7 +1,7 @@
-// Whether a task that the cluster carries has a name, without reading all of its TaskInfo: there may be many to look at.
+// Matches a task's name without decoding its TaskInfo, so that many tasks can be searched quickly.
 import type { StoredTaskInfo } from "../kernel/encoded.ts";
 
-/** Field 1, a text. Whoever encodes a message writes its fields in their order. */
+/** Field 1, length-delimited. Encoders write fields in ascending order, so the name comes first. */
 const NAME_TAG = 0x0a;
 
 export function isTaskCalled(name: string): (wire: StoredTaskInfo) => boolean {

@@ -1,5 +1,5 @@
-// From bytes that people have saved or sent to text: with a byte order mark, in UTF-16, or in plain UTF-8. Other encodings
-// could only be guessed; whoever reads what an operator wrote refuses them with the line.
+// Decodes user-supplied text in UTF-8 or UTF-16, with or without a byte order mark. Other encodings cannot be detected
+// reliably, so readers of configuration files reject them and report the line.
 import { isUtf8 } from "node:buffer";
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be";
@@ -7,7 +7,7 @@ type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 const LINE_FEED = 0x0a;
 const MARK = 0xfeff;
 
-/** What is not UTF-8 becomes U+FFFD: see `lineNotText`. */
+/** Invalid UTF-8 becomes U+FFFD; see `findInvalidUtf8Line`. */
 export function textOf(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   if (encoding !== "utf-8") return new TextDecoder(encoding).decode(bytes);
@@ -15,7 +15,7 @@ export function textOf(bytes: Uint8Array): string {
   return text.charCodeAt(0) === MARK ? text.slice(1) : text;
 }
 
-/** The first line, from 1, that is in another encoding; null if there is none. */
+/** Returns the 1-based number of the first line with invalid UTF-8, or null. */
 export function lineNotText(bytes: Uint8Array): number | null {
   if (encodingOf(bytes) !== "utf-8" || isUtf8(bytes)) return null;
   let number = 1;
@@ -26,7 +26,10 @@ export function lineNotText(bytes: Uint8Array): number | null {
   }
 }
 
-/** By its mark; without one, every second byte of UTF-16 is zero where the text begins in ASCII. */
+/**
+ * Uses the byte order mark. Without one, UTF-16 text that starts with an ASCII character has a zero in its first two
+ * bytes.
+ */
 function encodingOf([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";

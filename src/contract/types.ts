@@ -1,7 +1,8 @@
-// The messages of the Mesos v1 APIs as TypeScript types: snake_case fields as in Mesos' JSON, enums as their names,
-// bytes as Uint8Array, 64-bit integers as numbers but for `nanoseconds`, which is a bigint. Those of mesos.v1 have their
-// own names, nested ones joined (`OfferOperationLaunch`); those of the packages scheduler, executor, master, agent and
-// maintenance start with the package's (`SchedulerCall`). All come from the .proto files beside this one.
+// The messages of the Mesos v1 APIs as TypeScript types, generated from the files in proto/. Fields are snake_case as
+// in Mesos' JSON, enums are their names, bytes are Uint8Array, and 64-bit integers are numbers, except for
+// `nanoseconds` (bigint). Types in mesos.v1 keep their names, with nested names concatenated (`OfferOperationLaunch`).
+// Types in the scheduler, executor, master, agent and maintenance packages are prefixed with the package
+// (`SchedulerCall`).
 export type * from "./generated/messages.ts";
-/** Number of every value of every enum: `enumNumbers.TaskState.TASK_RUNNING`; the keys are the values' names. */
+/** The number of each enum value, by name: `enumNumbers.TaskState.TASK_RUNNING`. */
 export { enumNumbers } from "./generated/schema.ts";

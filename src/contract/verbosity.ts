@@ -1,17 +1,20 @@
-// How much a process logs, as callers may change it for a time: SET_LOGGING_LEVEL and `/logging/toggle`, of masters and agents.
+// Temporary changes of a master's or agent's log level, through SET_LOGGING_LEVEL and `/logging/toggle`.
 import { durationMs, readDuration } from "./durations.ts";
 import { DONE, type Refusal } from "./http-replies.ts";
 import type { DurationInfo } from "./types.ts";
 
-/** How much the log says, beyond what the process was started with. */
+/** Log verbosity relative to the level configured at startup. */
 export interface Verbosity {
-  /** 0: as it was started. */
+  /** 0 is the configured level. */
   level(): number;
-  /** For a time, then again as it was started. @param level 0 to end it now */
+  /**
+   * Sets the level for a limited time.
+   * @param level 0 restores the configured level immediately
+   */
   set(level: number, durationMs: number): void;
 }
 
-/** Of a log that says always as much. */
+/** For a logger whose level cannot be changed. */
 export const UNCHANGING: Verbosity = { level: () => 0, set: () => undefined };
 
 export function setVerbosity(
@@ -21,7 +24,7 @@ export function setVerbosity(
   verbosity.set(level, durationMs(duration, 0));
 }
 
-/** `/logging/toggle?level=1&duration=10mins`; without a level the one that holds is told. */
+/** Handles `/logging/toggle?level=1&duration=10mins`. Without `level`, responds with the current level. */
 export function toggled(verbosity: Verbosity, query: URLSearchParams): Refusal {
   const level = query.get("level");
   if (level === null) return { status: 200, text: `${verbosity.level()}\n` };

@@ -1,6 +1,6 @@
-// How the codecs give up on bad input from deep within: thrown and caught inside this folder only.
+// The exception with which the decoders abort on invalid input. It is thrown and caught only within this directory.
 
-/** Input that is no message; `message` says why in Mesos' words. Never leaves codec.ts. */
+/** Invalid input, described with Mesos' error text. codec.ts converts it to a Result. */
 export class WireError extends Error {}
 
 export function fail(reason: string): never {

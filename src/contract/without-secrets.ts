@@ -1,7 +1,7 @@
 // Finds the Secret messages inside other messages, and redacts their values for display.
 import type { Secret } from "./types.ts";
 
-/** A Secret that carries its value. `type` is optional on the wire, so the shape decides. */
+/** Whether the message is a Secret with an inline value. `type` is optional on the wire, so this checks the shape. */
 export function isOpenSecret(message: unknown): boolean {
   return fieldOf(fieldOf(message, "value"), "data") instanceof Uint8Array;
 }
@@ -14,7 +14,7 @@ function fieldOf(message: unknown, name: string): unknown {
   return typeof message === "object" && message !== null ? Reflect.get(message, name) : undefined;
 }
 
-/** Replaces every Secret in a message. Parts without a replaced Secret keep their identity, as does such a message. */
+/** Replaces every Secret in a message. Unchanged objects keep their identity. */
 export function mapSecrets<Message>(message: Message, replace: (secret: Secret) => Secret): Message {
   if (typeof message !== "object" || message === null || message instanceof Uint8Array) return message;
   if (isSecret(message)) return replace(message) as Message;
@@ -30,7 +30,7 @@ export function mapSecrets<Message>(message: Message, replace: (secret: Secret) 
 
 const NOTHING = { data: new Uint8Array() };
 
-/** The same message where it holds none. */
+/** Returns the same object if the message has no secret values. */
 export function withoutSecrets<Message>(message: Message): Message {
   return mapSecrets(message, (secret) =>
     secret.value === undefined ? secret : { ...secret, value: NOTHING },

@@ -1,4 +1,4 @@
-// The files that say who callers are and what they may do, taken up as they change.
+// Loads the credentials, JWT key, ACL and rate limit files, and reloads them when they change.
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { type Acls, readAcls } from "../access/acls.ts";
@@ -11,13 +11,13 @@ import { parseLenientJson } from "./lenient-json.ts";
 import { linesOf, pathOf } from "./text-files.ts";
 import { type WatchedFile, watchFile } from "./watched-file.ts";
 
-/** Paths, also as file:// URLs; what is left out is not there. */
+/** Each is an optional path or file:// URL. */
 export interface AccessPaths {
   readonly credentials?: string;
   readonly jwtKey?: string;
-  /** Or the ACLs themselves. */
+  /** A path or inline JSON. */
   readonly acls?: string;
-  /** Or the limits themselves. */
+  /** A path or inline JSON. */
   readonly rateLimits?: string;
 }
 
@@ -33,7 +33,7 @@ export function digest(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-/** @throws Error that names the file and what is wrong with it */
+/** @throws Error that names the invalid file and the problem */
 export async function watchAccessFiles(paths: AccessPaths, tracer: Tracer): Promise<AccessFiles> {
   const watched: WatchedFile<unknown>[] = [];
   async function watch<Content>(
@@ -44,12 +44,12 @@ export async function watchAccessFiles(paths: AccessPaths, tracer: Tracer): Prom
     const file = pathOf(path.trim());
     const found = await watchFile(file, (text) => parse(text, file), tracer).catch((error: unknown) => {
       const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
-      throw isMissing ? new Error(`there is no file ${file}`) : error;
+      throw isMissing ? new Error(`file not found: ${file}`) : error;
     });
     watched.push(found);
     return found.content;
   }
-  /** JSON in the place of a path counts as it is. */
+  /** Inline JSON is parsed once instead of being watched. */
   async function watchOrRead<Content>(
     value: string | undefined,
     parse: (text: string, file: string) => Promise<Content>,
@@ -80,9 +80,9 @@ const NOBODY: Credentials = new Map();
 
 async function parseCredentials(text: string, file: string): Promise<Credentials> {
   const isJson = /^\s*(?:\/\/.*\s*|\/\*[\s\S]*?\*\/\s*)*[{[]/.test(text);
-  // What a parser says may repeat some of the text, and that would be a secret.
+  // The parser's error is dropped, because it could quote a secret.
   const json = isJson ? await parseLenientJson(text, file).catch(() => null) : null;
-  if (isJson && json === null) throw new Error(`${file}: no JSON`);
+  if (isJson && json === null) throw new Error(`${file}: invalid JSON`);
   return valueIn(isJson ? credentialsOfJson(json, digest) : credentialsOfLines(linesOf(text), digest), file);
 }
 
@@ -98,7 +98,7 @@ function readKey(text: string, file: string): JwtKey {
   try {
     return readJwtKey(text);
   } catch {
-    throw new Error(`${file} holds no key: that is a shared secret, or a public key as PEM`);
+    throw new Error(`${file} contains no key: expected a shared secret or a PEM public key`);
   }
 }
 
@@ -109,11 +109,11 @@ function valueIn<Value>(read: Result<Value, string>, file: string): Value {
 
 async function warnIfOpen(path: string, tracer: Tracer): Promise<void> {
   const file = pathOf(path.trim());
-  // One that is not there is said by whoever reads it.
+  // A missing file is reported when it is read.
   const mode = await stat(file).then(
     (found) => found.mode,
     () => 0,
   );
   if ((mode & 0o007) !== 0)
-    tracer.warn("everybody on this machine may read secrets", { path: file, mend: `chmod o= ${file}` });
+    tracer.warn("secret file is world-readable", { path: file, mend: `chmod o= ${file}` });
 }

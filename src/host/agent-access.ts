@@ -1,5 +1,5 @@
-// Who may call an agent: those that its own files name, executors by the tokens that it gives them, and everybody whom the
-// masters know.
+// Authentication on an agent. It accepts principals from its own files, executors with tokens that it issued, and any
+// principal that the masters authenticate.
 
 import { readFile, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
@@ -24,30 +24,29 @@ import { watchFile } from "./watched-file.ts";
 
 export interface AgentAccessConfig {
   readonly paths: AccessPaths;
-  /** A file that says as whom the agent comes to the masters. */
+  /** The file with the credential that the agent presents to the masters. */
   readonly credential?: string;
   readonly asks: AgentAccess["asks"];
 }
 
 export interface OpenedAgentAccess {
-  /** Null where nothing was set: then nobody is asked for anything. */
+  /** Null if nothing is configured, which disables authentication. */
   readonly access: AgentAccess | null;
   readonly tokenOf: NonNullable<AgentOptions["tokenOf"]>;
-  /** The header by which masters know the agent; undefined where it has none. */
+  /** The Authorization header for requests to masters, if the agent has a credential. */
   readonly authorization: () => string | undefined;
-  /** Told by the masters: certificates that hold no more, by their ids. */
+  /** Called with the ids of the certificates that the masters report as revoked. */
   readonly onRevoked: (certificates: readonly string[]) => void;
-  /** Whether they have said so of that one. */
   readonly isRevoked: (certificate: string) => boolean;
   readonly stop: () => void;
 }
 
 export interface MastersContact {
-  /** As whom the agent asks; null before it has an id. */
+  /** Null before the agent has registered. */
   readonly agentId: () => string | null;
   /** `host:port` of each. */
   readonly addresses: readonly string[];
-  /** Asked first, for the others know a moment later whom it has given a token; null while the agent is with none. */
+  /** Tried first, because followers learn of a new token slightly later. Null while the agent is disconnected. */
   readonly leader: () => string | null;
   /** Null for plain HTTP. */
   readonly trust: () => Trust | null;
@@ -57,8 +56,8 @@ const WHO_PATH = "/tepui/v1/whoami";
 const WHO_TIMEOUT_MS = 5_000;
 
 /**
- * @param endRevoked ends the connections of certificates that hold no more
- * @throws Error that names a file and what is wrong with it
+ * @param endRevoked closes the connections that use revoked certificates
+ * @throws Error that names the invalid file and the problem
  */
 export async function openAgentAccess(
   { paths, credential, asks }: AgentAccessConfig,
@@ -112,7 +111,7 @@ export async function openAgentAccess(
   };
 }
 
-/** Executors outlive the agent's process, and so does the key that their tokens are signed with. */
+/** The key that signs executor tokens is persisted, because executors outlive the agent process. */
 async function keptKey(path: string): Promise<JwtKey> {
   const kept = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return null;
@@ -124,9 +123,9 @@ async function keptKey(path: string): Promise<JwtKey> {
   return key;
 }
 
-/** Rejects if no master can be asked. */
+/** Rejects if no master responds. */
 async function callerByMasters(masters: MastersContact, authorization: string): Promise<Caller | null> {
-  let last: unknown = new Error("there are no masters");
+  let last: unknown = new Error("no masters are configured");
   const leader = masters.leader();
   for (const master of new Set([...(leader === null ? [] : [leader]), ...masters.addresses])) {
     try {
@@ -144,7 +143,7 @@ function callerByMaster(
   { agentId, trust }: MastersContact,
 ): Promise<Caller | null> {
   return new Promise((resolve, reject) => {
-    // One that is nobody yet is not the agent that a ticket is for.
+    // An empty id, before registration, matches no ticket.
     const headers = { Authorization: authorization, [ASKING_AGENT]: agentId() ?? "" };
     const options = { headers, agent: false, timeout: WHO_TIMEOUT_MS };
     const onResponse = (response: IncomingMessage): void => {
@@ -154,18 +153,18 @@ function callerByMaster(
           const { statusCode } = response;
           if (statusCode === 200) resolve(callerIn(Buffer.concat(parts).toString("utf8")));
           else if (statusCode === 401) resolve(null);
-          else reject(new Error(`${master} does not say who calls: ${statusCode}`));
+          else reject(new Error(`${master} failed to authenticate the client: HTTP ${statusCode}`));
         })
         .catch(reject);
     };
     const asked = requestCluster(`http://${master}${WHO_PATH}`, options, onResponse, trust());
-    asked.once("timeout", () => asked.destroy(new Error(`${master} does not answer`)));
+    asked.once("timeout", () => asked.destroy(new Error(`request to ${master} timed out`)));
     asked.once("error", reject);
     asked.end();
   });
 }
 
-/** What a master says at WHO_PATH. */
+/** Parses the response from WHOAMI_PATH. */
 function callerIn(text: string): Caller | null {
   const { name, role, serviceRules } = JSON.parse(text) as Partial<Caller>;
   const caller = typeof name === "string" ? callerWith(name, role) : null;

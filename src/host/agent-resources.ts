@@ -1,4 +1,4 @@
-// What an agent advertises: what it found on the machine, with what the operator configured in place of it.
+// The resources and attributes that an agent advertises. Configured resources override detected ones.
 import type { DetectedMachine } from "../agents/edge/detect.ts";
 import { detectedResources } from "../agents/edge/detect.ts";
 import { parse, type Resources } from "../allocator/index.ts";
@@ -9,7 +9,7 @@ import type { Attribute, Resource } from "../contract/types.ts";
 import type { Result } from "../kernel/result.ts";
 import { slipIn } from "./resource-names.ts";
 
-/** @throws Error that names what is wrong in the text of `--resources` */
+/** @throws Error if `--resources` is invalid */
 export function agentResources(machine: DetectedMachine, configured: string | null): readonly Resource[] {
   const detected = detectedResources(machine);
   if (configured === null) return detected;
@@ -18,7 +18,7 @@ export function agentResources(machine: DetectedMachine, configured: string | nu
   return [...given, ...detected.filter(({ name }) => !names.has(name))];
 }
 
-/** @throws Error that names what is wrong */
+/** @throws Error if the text is invalid */
 export function configuredResources(configured: string): readonly Resource[] {
   const parsed = configured.trimStart().startsWith("[") ? parseJson(configured) : parse(configured);
   if (!parsed.ok) throw new Error(`--resources: ${parsed.error}${hintFor(configured)}`);
@@ -28,22 +28,22 @@ export function configuredResources(configured: string): readonly Resource[] {
   return given;
 }
 
-/** What people write who have another tool's form in mind. */
+/** Returns a hint for common mistakes, such as another tool's syntax. */
 function hintFor(text: string): string {
   if (text.trimStart().startsWith("[")) return "";
-  if (/\d\s*[kmgt]i?b?\s*(;|$)/i.test(text)) return "; mem and disk are numbers of MB";
+  if (/\d\s*[kmgt]i?b?\s*(;|$)/i.test(text)) return "; mem and disk are plain numbers, in MB";
   return /[\w\]}]\s*[,\s]\s*[a-z]\w*\s*[:=]/i.test(text) ? '; resources are separated by ";"' : "";
 }
 
-/** The list of Resource messages that Mesos also takes, in either format of reservations. */
+/** Parses a JSON list of Resource messages, in either of Mesos' reservation formats. */
 function parseJson(text: string): Result<Resources, string> {
   const decoded = decodeJson(messageTypes.AgentInfo, `{"hostname":"","resources":${text}}`);
   return decoded.ok ? resourcesFromWire(decoded.value.resources ?? []) : decoded;
 }
 
 /**
- * `rack:r1;zone:z1` as text attributes, `cores:8` as scalars, `ports:[1-2]` as ranges.
- * @throws Error that names the part that is none of these
+ * Parses `rack:r1;zone:z1` as text attributes, `cores:8` as a scalar and `ports:[1-2]` as ranges.
+ * @throws Error that names the invalid part
  */
 export function parseAttributes(text: string): readonly Attribute[] {
   return text
@@ -58,7 +58,7 @@ function parseAttribute(part: string): Attribute {
   const value = part.slice(colon + 1).trim();
   if (colon < 1 || value === "") throw new Error(`--attributes: "${part}" is not of the form name:value`);
   if (SEVERAL.test(value))
-    throw new Error(`--attributes: "${part}" would be one attribute; several are separated by ";"`);
+    throw new Error(`--attributes: "${part}" would be a single attribute; attributes are separated by ";"`);
   if (/^-?\d+(\.\d+)?$/.test(value)) return { name, type: "SCALAR", scalar: { value: Number(value) } };
   const ranges = /^\[(.+)\]$/.exec(value)?.[1];
   if (ranges !== undefined)
@@ -66,11 +66,13 @@ function parseAttribute(part: string): Attribute {
   return { name, type: "TEXT", text: { value } };
 }
 
-/** `r1,zone:z1` after `rack:`: further attributes with a comma between them. Texts with other colons are left alone. */
+/**
+ * Matches a value like `r1,zone:z1`, where a comma was used to separate attributes. Other values may contain colons.
+ */
 const SEVERAL = /^[^:,]*(?:,\s*[A-Za-z][\w.-]*:[^:,/]+)+$/;
 
 function parseRange(text: string): { readonly begin: number; readonly end: number } {
   const match = /^\s*(\d+)\s*-\s*(\d+)\s*$/.exec(text);
-  if (match === null) throw new Error(`--attributes: "${text}" is no range of the form 1-5`);
+  if (match === null) throw new Error(`--attributes: "${text}" is not a range of the form 1-5`);
   return { begin: Number(match[1]), end: Number(match[2]) };
 }

@@ -1,5 +1,5 @@
-// Builds a small OCI image archive from the busybox of this machine, for examples and
-// tests that must not fetch anything. The same busybox gives the same bytes.
+// Builds a small OCI image archive from this machine's busybox, for examples and tests that must not download anything.
+// The output is reproducible.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
@@ -24,9 +24,9 @@ interface TarFile {
 }
 
 /**
- * Writes the archive, and makes its folder if that is not there; its image has busybox's commands in /bin and the users root
+ * Writes the archive, creating its directory if necessary. The image has busybox's commands in /bin, and the users root
  * and nobody.
- * @param settings such as `Entrypoint`, beside its environment and command
+ * @param settings additional image configuration, such as `Entrypoint`
  */
 export async function buildBusyboxArchive(
   path: string,

@@ -1,13 +1,12 @@
-// Who somebody is, remembered for a while: what takes a signature to check, or a question to another machine, is not done anew
-// for each call.
+// Caches authentication results briefly, to avoid a signature check or a remote request for every call.
 import type { Caller } from "../access/callers.ts";
 
-/** A token that was revoked, or a secret that was changed, is known for so long still. Milliseconds. */
+/** A revoked token or a changed secret is still accepted for this long. Milliseconds. */
 const REMEMBERED_MS = 10_000;
-/** Callers that are remembered; then the oldest is asked again. */
+/** When the cache is full, the oldest entry is evicted. */
 const REMEMBERED_MAX = 1_000;
 
-/** @param find who shows this; it is called once for all who ask meanwhile */
+/** @param authenticate called once for concurrent requests with the same credential */
 export function remembering(
   find: (proof: string) => Promise<Caller | null>,
 ): (proof: string) => Promise<Caller | null> {
@@ -21,7 +20,7 @@ export function remembering(
     known.set(proof, { caller, untilMs: nowMs + REMEMBERED_MS });
     const [oldest] = known.keys();
     if (known.size > REMEMBERED_MAX && oldest !== undefined) known.delete(oldest);
-    // What could not be found out is asked again at once.
+    // Failed lookups are not cached.
     caller.catch(() => known.delete(proof));
     return caller;
   };

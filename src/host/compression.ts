@@ -1,4 +1,4 @@
-// Compressors by node:zlib, whose work is done on threads of its own: zstd where Node has it (22.15), else gzip.
+// Compressors based on node:zlib, which runs in the thread pool: zstd if available (Node 22.15), otherwise gzip.
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import type { Compressor } from "../log/index.ts";
@@ -22,7 +22,7 @@ function zstd(): Compressor | undefined {
   };
 }
 
-/** All that this Node can read, the best first. */
+/** The compressors that this Node supports, best first. */
 export function compressors(): readonly [Compressor, ...Compressor[]] {
   const best = zstd();
   return best === undefined ? [gzip] : [best, gzip];

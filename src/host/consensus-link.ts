@@ -1,4 +1,4 @@
-// Starts the thread of a master's Raft group member and connects the deciding side to it.
+// Starts a master's consensus thread and connects the main thread to it.
 import { Worker } from "node:worker_threads";
 import type { MemberId } from "../kernel/ids.ts";
 import type { Channel } from "../master/consensus/channel.ts";
@@ -8,7 +8,7 @@ import type { MasterMember, Opened } from "../master/master.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
 import type { TlsPaths } from "./tls/files.ts";
 
-/** Data only: it is copied into the thread. */
+/** Plain data, because it is cloned into the thread. */
 export interface ConsensusConfig {
   readonly self: MemberId;
   readonly members: readonly MasterMember[];
@@ -19,7 +19,7 @@ export interface ConsensusConfig {
     /** Where Raft listens. */
     readonly listenHost: string;
     readonly tls: Partial<TlsPaths>;
-    /** Plain TCP also beyond this machine. */
+    /** Allow plain TCP on non-loopback addresses. */
     readonly insecure: boolean;
   };
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
@@ -35,16 +35,16 @@ export type ThreadOpening =
 export interface ConsensusLink {
   readonly channel: Channel<ToMember, ToDecider>;
   readonly opened: Opened;
-  /** Ends the thread as it stands; its member is to be stopped before. */
+  /** Terminates the thread immediately. Stop its Raft member first. */
   end(): Promise<void>;
 }
 
-/** Written so that the build finds it: scripts/build.mjs keeps such a file, and puts its address here. */
+/** scripts/build.mjs recognizes this pattern, emits the file as an entry point and rewrites the URL. */
 const THREAD = new URL("./consensus-thread.ts", import.meta.url);
 
 /**
- * @param onEnd the thread has ended by itself, which it never does unless something is wrong
- * @throws LogDamage, or Error if the Raft port is taken or would be open to strangers
+ * @param onExit called if the thread exits unexpectedly
+ * @throws LogDamage, or Error if the Raft port is in use or would be exposed without authentication
  */
 export async function startConsensus(
   config: ConsensusConfig,
@@ -60,7 +60,7 @@ export async function startConsensus(
     worker.once("error", (error) =>
       tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     );
-    worker.once("exit", (code) => tell(`the thread of Raft and the log has ended with code ${code}`));
+    worker.once("exit", (code) => tell(`the consensus thread exited with code ${code}`));
   });
   const opening = new Promise<ThreadOpening>((resolve) => void worker.once("message", resolve));
   const first = await Promise.race([opening, ended]);

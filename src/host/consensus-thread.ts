@@ -1,5 +1,5 @@
-// The thread that keeps a master's heartbeats, votes and log, whatever its main thread is busy with. It is started by
-// consensus-link.ts, with its configuration as data, and ends with the process.
+// The consensus thread handles a master's heartbeats, votes and log, independently of the load on the main thread.
+// consensus-link.ts starts it, and it exits with the process.
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../kernel/assert.ts";
 import type { Channel } from "../master/consensus/channel.ts";
@@ -15,7 +15,7 @@ import { createTracer } from "./pino-tracer.ts";
 import { startPulse } from "./pulse.ts";
 import { raftNetwork } from "./raft-network.ts";
 
-assert(parentPort !== null, "this file is for a worker thread");
+assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
 
 const channel: Channel<ToDecider, ToMember> = {
@@ -27,7 +27,7 @@ async function open(config: ConsensusConfig): Promise<ThreadOpening> {
   const { self, members, joining, clusterName, dataDirectory, archive } = config;
   const tracer = await createTracer(config.logging);
   const own = members.find(({ id }) => id === self);
-  assert(own !== undefined, "a master is among its members", { self });
+  assert(own !== undefined, "the member list must include this master", { self });
   const { raftAddress } = own;
   const raft = await raftNetwork({ ...config.raft, self, raftAddress, tracer });
   const { snapshotIndex, status } = await openMember(

@@ -1,6 +1,6 @@
-// Names for containers with a network of their own. They ask port 53 of their gateway, an address of this machine, where the
-// agent passes questions on: those for tasks to the masters, all others to the servers that the machine asks. So containers need
-// no master on port 53, and masters hear nothing of the rest of the world.
+// A DNS relay for containers that have their own network. They query port 53 of their gateway, which is an address of
+// this machine. The agent forwards queries for the cluster's domain to the masters, and all others to the machine's
+// resolvers. So the masters need not listen on port 53 and see no external queries.
 
 import { Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
@@ -19,22 +19,22 @@ import { type Message, readMessage } from "../names/read-message.ts";
 import { isLoopback } from "./host-ip.ts";
 
 const DNS_PORT = 53;
-/** resolv.conf holds no more (resolv.conf(5)). */
+/** The limit of resolv.conf(5). */
 const SERVERS_MAX = 3;
-/** Masters may be without a leader for a moment: so long they are asked again. Milliseconds. */
+/** How long a query to the masters is retried, to ride out a leader election. Milliseconds. */
 const PATIENCE_MS = 4_000;
 const PAUSE_MS = 200;
-/** Another agent of this machine that answers at a gateway may end: then this one does. Milliseconds. */
+/** How often to try to take over a gateway's port from another agent on this machine, which may exit. Milliseconds. */
 const TAKE_OVER_MS = 1_000;
 const OTHER_AGENT_MS_MAX = 1_000;
 
 export interface ContainerNames extends NameServers {
-  /** What the leading master has said last. */
+  /** Applies the latest DNS settings from the leading master. */
   told(names: NamesContact | null): void;
   close(): void;
 }
 
-/** @param file where it is kept who answers, for the time before the next registration */
+/** @param file persists the DNS settings, so that they are available before the agent reregisters */
 export async function openContainerNames(file: string, tracer: Tracer): Promise<ContainerNames> {
   const known = await readFile(file, "utf8").then(
     (text) => JSON.parse(text) as NamesContact,
@@ -51,11 +51,11 @@ class Relay implements ContainerNames {
     machineServers(() => []),
     (upstream) => this.#tracer.warn("dns.forwarding-loop", { upstream }),
   );
-  /** By gateway; null where another agent of this machine answers. */
+  /** By gateway. Null if another agent on this machine serves it. */
   readonly #doors = new Map<string, DnsServer | null>();
   readonly #opening = new Map<string, Promise<boolean>>();
   readonly #timer: NodeJS.Timeout;
-  /** Kept when a master says nothing: containers that were told of the names go on to ask for them. */
+  /** Retained when a master sends no settings, because running containers keep querying the domain. */
   #names: NamesContact | null;
   #isTold: boolean;
   #saved: Promise<void> = Promise.resolve();
@@ -80,7 +80,7 @@ class Relay implements ContainerNames {
     const own = await Promise.all(
       gateways.map(async (gateway) => ((await this.#open(gateway)) ? [gateway] : [])),
     );
-    // They answer while the agent is away.
+    // Fallbacks for when the agent is down.
     const masters = this.#servers()
       .filter(({ host, port }) => port === DNS_PORT && ipVersionOf(host) !== null && !isLoopback(host))
       .map(({ host }) => host);
@@ -108,11 +108,11 @@ class Relay implements ContainerNames {
       await writeFile(`${this.#file}.new`, JSON.stringify(names));
       await rename(`${this.#file}.new`, this.#file);
     } catch (error) {
-      this.#tracer.warn("names.not-kept", { error: String(error) });
+      this.#tracer.warn("dns.settings-not-saved", { error: String(error) });
     }
   }
 
-  /** @returns whether somebody answers there who knows the names */
+  /** @returns whether this or another agent serves the cluster's domain on the gateway */
   #open(gateway: string): Promise<boolean> {
     const before = this.#opening.get(gateway);
     if (before !== undefined) return before;
@@ -130,11 +130,11 @@ class Relay implements ContainerNames {
       this.#doors.set(gateway, null);
       return true;
     }
-    this.#tracer.warn("names.port-taken", { address: `${gateway}:${DNS_PORT}`, reason });
+    this.#tracer.warn("dns.port-in-use", { address: `${gateway}:${DNS_PORT}`, reason });
     return false;
   }
 
-  /** @returns why the port cannot be had; null if it can */
+  /** @returns the reason why the port cannot be bound, or null */
   async #listen(gateway: string): Promise<string | null> {
     let reason: string | null = null;
     const respond = (message: Buffer, transport: Transport) => this.#respond(message, transport, gateway);
@@ -149,7 +149,7 @@ class Relay implements ContainerNames {
     for (const [gateway, door] of this.#doors) if (door === null) void this.#listen(gateway);
   }
 
-  /** By another agent of this machine. */
+  /** Whether another agent on this machine serves the gateway. */
   async #isAnswered(gateway: string): Promise<boolean> {
     const resolver = new Resolver({ timeout: OTHER_AGENT_MS_MAX, tries: 1 });
     resolver.setServers([gateway]);
@@ -183,7 +183,7 @@ function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((all) => all?.some((each) => each.address === address));
 }
 
-/** What this machine calls its loopback is its gateway to a container: 127.0.0.1 is the container itself there. */
+/** Replaces loopback addresses with the gateway, because inside a container 127.0.0.1 is the container itself. */
 function reachable(answer: Buffer, gateway: string): Buffer {
   const packet = readMessage(answer);
   const records = [...(packet?.answers ?? []), ...(packet?.additionals ?? [])];

@@ -1,4 +1,4 @@
-// What an agent's networks are set up with, for whoever starts one.
+// Re-exports the network settings for code that starts an agent.
 export { type DefaultDns, parseDefaultDns } from "../agents/networks/default-dns.ts";
 export {
   DEFAULT_CONFIGURATIONS,

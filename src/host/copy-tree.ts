@@ -1,11 +1,11 @@
-// Copies a log's folder before something is changed in it. What is written to is copied; the rest never changes and is
-// linked, where the file system can.
+// Backs up a log directory before it is modified. Mutable files are copied; immutable ones are hard-linked where
+// possible.
 import { copyFile, link, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Files that nothing writes to once they have their name. */
+/** Files that are never modified after they get their final name. */
 const CONSTANT = /\.(snap|zst|gz|damaged)$/;
-/** Another device, a file system without hard links, or no more of them for this file. */
+/** Errors for a cross-device link, a file system without hard links, or too many links. */
 const NO_LINK: ReadonlySet<unknown> = new Set([
   "EXDEV",
   "EPERM",
@@ -15,7 +15,10 @@ const NO_LINK: ReadonlySet<unknown> = new Set([
   "ENOSYS",
 ]);
 
-/** Durable when it resolves; `to` must not be there yet. @param linkFile another one only in tests */
+/**
+ * The copy is durable when this resolves. `to` must not exist.
+ * @param linkFile overridden in tests
+ */
 export async function copyTree(from: string, to: string, linkFile: typeof link = link): Promise<void> {
   await mkdir(to);
   for (const name of await readdir(from)) {

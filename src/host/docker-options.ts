@@ -1,17 +1,17 @@
-// Docker's options for containers as the agents read them, for who writes them: a slip is told where it was made.
+// Exposes the agent's parser of Docker options to clients, so that invalid options are reported before a launch.
 import { readParameters } from "../agents/wishes/docker-parameters.ts";
 import { type Draft, newDraft } from "../agents/wishes/draft.ts";
 import type { Parameter, Volume } from "../contract/types.ts";
 
 export { readBytes } from "../agents/wishes/sizes.ts";
 
-/** What an agent expects instead of the value; null if it is good. */
+/** Returns what the agent expects instead of an invalid value, or null if the value is valid. */
 export function expectedOf(option: Parameter): string | null {
   const [fault = ""] = draftOf([option]).faults;
   return /where (.*) is expected$/s.exec(fault)?.[1]?.replace(/,$/, "") ?? null;
 }
 
-/** Options `volume` as Mesos' own messages. */
+/** Converts `volume` options to Mesos Volume messages. */
 export function volumesOf(options: readonly Parameter[]): readonly Volume[] {
   return draftOf(options).mounts.flatMap((mount) => {
     if (mount.kind !== "host") return [];

@@ -1,4 +1,4 @@
-// The `--domain` of a master or agent: where the machine stands, as JSON.
+// Parses the `--domain` flag of a master or agent: the machine's fault domain, as JSON.
 import type { DomainInfo } from "../contract/types.ts";
 import type { FaultDomain } from "../state/model.ts";
 
@@ -6,12 +6,12 @@ export const DOMAIN_NAME_CHARACTERS_MAX = 256;
 const FORM = '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}';
 
 /**
- * Region and zone may also be plain texts, as Mesos' documentation writes them.
- * @throws Error that says what is wrong
+ * Region and zone may also be plain strings, as in Mesos' documentation.
+ * @throws Error if the text is invalid
  */
 export function readDomain(text: string): FaultDomain {
   const domain = parseObject(text).fault_domain;
-  if (!isObject(domain)) throw new Error(`--domain has no fault_domain; its form is ${FORM}`);
+  if (!isObject(domain)) throw new Error(`--domain has no fault_domain; expected ${FORM}`);
   return { region: nameIn(domain, "region"), zone: nameIn(domain, "zone") };
 }
 
@@ -26,9 +26,9 @@ function parseObject(json: string): Fields {
     const parsed: unknown = JSON.parse(json);
     if (isObject(parsed)) return parsed;
   } catch {
-    // Said below.
+    // Reported below.
   }
-  throw new Error(`--domain is no JSON object; its form is ${FORM}`);
+  throw new Error(`--domain is not a JSON object; expected ${FORM}`);
 }
 
 function nameIn(domain: Fields, part: "region" | "zone"): string {
@@ -37,7 +37,7 @@ function nameIn(domain: Fields, part: "region" | "zone"): string {
   const name = typeof text === "string" ? text.trim() : "";
   if (name !== "" && name.length <= DOMAIN_NAME_CHARACTERS_MAX) return name;
   throw new Error(
-    `--domain: the ${part} must be a name of 1 to ${DOMAIN_NAME_CHARACTERS_MAX} characters; the form is ${FORM}`,
+    `--domain: the ${part} must be a name of 1 to ${DOMAIN_NAME_CHARACTERS_MAX} characters; expected ${FORM}`,
   );
 }
 

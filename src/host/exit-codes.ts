@@ -1,4 +1,4 @@
-// With which code a process ends, one for each reason, so that an operator's supervisor can tell them apart.
+// Process exit codes. Each cause has its own code, so that a supervisor can distinguish them.
 import { InvariantError } from "../kernel/assert.ts";
 import { LogDamage, LogFailure } from "../log/errors.ts";
 import { FolderInUse } from "./folder-in-use.ts";
@@ -7,32 +7,32 @@ export { shellCodeOf, shellCodeOfStatus } from "../agents/wait-status.ts";
 
 export const EXIT = {
   done: 0,
-  /** Something that this command reports as failed. */
+  /** The command failed. */
   failed: 1,
   usage: 2,
-  /** The log's folder is damaged in a way that must not be repaired by guessing. */
+  /** The log is corrupt and cannot be repaired safely. */
   logDamaged: 70,
-  /** A write or sync failed: what is on the disk is no longer known. */
+  /** A write or sync failed, so the content of the disk is unknown. */
   diskFailed: 71,
   /** This member's state differs from the leader's. */
   diverged: 72,
   /** An assertion failed. */
   bug: 73,
-  /** Another process writes to the data folder. */
+  /** Another process has locked the data directory. */
   folderInUse: 74,
   /** Stopped by Ctrl-C, as shells report it. */
   interrupted: 130,
 } as const;
 
-/** Somebody pressed Ctrl-C, or a supervisor ended the command. */
+/** The command was stopped by Ctrl-C or by a supervisor. */
 export class Interrupted extends Error {
   constructor() {
-    super("interrupted; nothing half done is left");
+    super("interrupted; no partial results were left behind");
     this.name = "Interrupted";
   }
 }
 
-/** For what a command threw. */
+/** Maps an error thrown by a command to its exit code. */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof LogDamage) return EXIT.logDamaged;
   if (error instanceof Interrupted) return EXIT.interrupted;

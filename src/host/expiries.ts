@@ -1,4 +1,4 @@
-// Certificates and tokens that end soon, said in the log when that is noticed and once a day from then on.
+// Logs a warning about each certificate or token that expires soon, and repeats it daily.
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { type Expiry, isSoon } from "../api/expiries.ts";
@@ -9,12 +9,15 @@ const LOOK_INTERVAL_MS = 60_000;
 const SAID_AGAIN_MS = 24 * 60 * 60 * 1_000;
 
 export interface ExpiryWatch {
-  /** As of the last look. */
+  /** The result of the last check. */
   readonly soon: () => readonly Expiry[];
   readonly stop: () => void;
 }
 
-/** @param files with the flags that name them, such as `--tls-cert` @param others what ends beside them */
+/**
+ * @param files certificate paths by flag, such as `--tls-cert`
+ * @param others additional expiries to report
+ */
 export async function watchExpiries(
   files: Readonly<Record<string, string>>,
   others: () => readonly Expiry[],
@@ -39,7 +42,7 @@ export async function watchExpiries(
   return { soon: () => soon, stop: () => clearInterval(timer) };
 }
 
-/** By the flags that name them. */
+/** Returns the certificate paths by flag. */
 export function certificateFiles(
   { cert, ca }: Partial<TlsPaths>,
   flags: "tls" | "raft",
@@ -50,7 +53,7 @@ export function certificateFiles(
   };
 }
 
-/** If it is soon. None of a file that cannot be read now: whoever uses it says so. */
+/** Empty unless the certificate expires soon. An unreadable file is reported by the code that uses it. */
 async function expiryOf(what: string, name: string, nowMs: number): Promise<readonly Expiry[]> {
   try {
     const { validFrom, validTo } = new X509Certificate(await readFile(name));

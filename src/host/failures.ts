@@ -1,17 +1,17 @@
-// How often a master has ended itself because something was broken, remembered beside its data: who is down cannot say so, and
-// who is up again has forgotten it. The file has its place on the disk from the start, so that a full one takes the note too; a
-// broken one may not, and then the others tell that this master is down.
+// Counts a master's fatal errors in a file in its data directory, so that it can report them after a restart. The file
+// is preallocated, so it can be updated on a full disk. On a failed disk the update may be lost, but the other masters
+// then report this one as down.
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { FatalCause } from "../master/master.ts";
 
 export const FAILURES_FILE = "failures.json";
-/** Whatever it says. Bytes. */
+/** The fixed file size. Bytes. */
 const FILE_BYTES = 128;
 
 export type Failures = Readonly<Record<FatalCause, number>>;
 
-/** Those on record; makes the file if there is none. */
+/** Returns the recorded counts. Creates the file if necessary. */
 export function openFailures(folder: string): Failures {
   const known = read(folder);
   if (known !== null) return known;
@@ -20,7 +20,7 @@ export function openFailures(folder: string): Failures {
   return none;
 }
 
-/** At once, for the process ends right after it. Never throws. */
+/** Synchronous, because the process exits right afterwards. Never throws. */
 export function noteFailure(folder: string, cause: FatalCause): void {
   const before = read(folder);
   if (before === null) return;
@@ -29,11 +29,11 @@ export function noteFailure(folder: string, cause: FatalCause): void {
     writeSync(file, textOf({ ...before, [cause]: before[cause] + 1 }), 0);
     closeSync(file);
   } catch {
-    // The exit code tells it.
+    // The exit code still reports the failure.
   }
 }
 
-/** Null if there is none that can be read. */
+/** Returns null if the file is missing or invalid. */
 function read(folder: string): Failures | null {
   try {
     const { disk, diverged, bug } = JSON.parse(readFileSync(join(folder, FAILURES_FILE), "utf8")) as Failures;

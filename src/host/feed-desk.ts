@@ -1,4 +1,5 @@
-// Operators' events at the thread that follows the log: it works them out of each event as the leader does, and encodes them.
+// Produces the operator event stream on the read replica. It derives the events from the log as the leader does, and
+// encodes them.
 import { viewerWith } from "../api/answers/seen.ts";
 import { Audience } from "../api/operator/audience.ts";
 import type { AskedList } from "../api/types.ts";
@@ -24,9 +25,9 @@ export class FeedDesk {
     });
   }
 
-  /** It gets what comes after the state as it is now. */
+  /** Subscribes to the events after the current state. */
   open(id: number, { question, eyes }: AskedList): void {
-    assert(question.kind === "message", "events follow a message");
+    assert(question.kind === "message", "an event stream must start with an operator API call");
     this.release();
     this.#audience.join(id, question.format, eyes === null ? null : viewerWith(eyes, this.#follower.state));
   }
@@ -35,10 +36,10 @@ export class FeedDesk {
     this.#audience.leave(id);
   }
 
-  /** Sends what has been gathered. */
+  /** Sends the buffered events. */
   release(): void {
     for (const { listeners, chunks } of this.#audience.take()) {
-      // Small buffers lie in a pool, which cannot be moved to another thread.
+      // Copied, because pooled buffers cannot be transferred to another thread.
       const own = new Uint8Array(chunks);
       this.#post({ kind: "events", ids: listeners, chunks: own }, [own.buffer]);
     }

@@ -1,8 +1,8 @@
-// One process at a time may write to a data folder. The lock is the kernel's (flock on an open file), so it ends with
-// its holder, whichever way that dies, and with the machine. Node has no call for it: util-linux' or busybox' `flock`
-// takes it on our open file, and it stays ours. Without that program a file names its holder (lock-holder.ts), and
-// counts for nothing once that process is gone. Each way says what it has before it looks for the other, so that a
-// container with the program and one without do not both get the folder.
+// An exclusive lock on a data directory. It is a kernel lock (flock), so it is released when its holder dies or the
+// machine restarts. Node has no flock API, so the `flock` program from util-linux or busybox locks our file descriptor.
+// Without that program, a lock file records the holder (lock-holder.ts) and is ignored once that process is gone. Each
+// method records its own lock before it checks for the other, so that a container with the program and one without
+// cannot both acquire the directory.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
@@ -13,24 +13,27 @@ import { FolderInUse } from "./folder-in-use.ts";
 import { type Holder, isAlive, openBeacon, ownHolder, readHolder } from "./lock-holder.ts";
 
 export interface FolderLock {
-  /** "name": there is no `flock` program, so the lock is a file that names its holder. */
+  /** "name": the `flock` program is missing, so a lock file records the holder. */
   readonly by: "kernel" | "name";
   release(): Promise<void>;
 }
 
 export interface LockOptions {
-  /** The program that takes the lock; another one only in tests. */
+  /** The locking program. Overridden in tests. */
   readonly program?: string;
 }
 
 const LOCK_FILE = "lock";
 const HOLDER_FILE = "lock.holder";
 
-/** Makes the folder if it is not there. @throws FolderInUse */
+/**
+ * Creates the directory if necessary.
+ * @throws DirInUse
+ */
 export async function lockFolder(folder: string, options: LockOptions = {}): Promise<FolderLock> {
   await mkdir(folder, { recursive: true });
   const path = join(folder, LOCK_FILE);
-  // A plain descriptor: a FileHandle that nobody refers to would be closed, and the lock with it.
+  // A raw descriptor, because an unreferenced FileHandle would be garbage-collected and release the lock.
   const file = openSync(path, "a+");
   const taken = await flock(file, options.program ?? "flock");
   if (taken === "held") {
@@ -59,14 +62,14 @@ async function lockedByKernel(folder: string, file: number): Promise<FolderLock>
   return { by: "kernel", release };
 }
 
-/** For the long-lived: an operator had better install the program. */
+/** For daemons, whose operators should install `flock`. */
 export function sayHowLocked({ by }: FolderLock, folder: string, tracer: Tracer): void {
   if (by === "kernel") return;
-  const reason = `there is no flock program (util-linux or busybox): ${folder} is locked by the file ${HOLDER_FILE} in it`;
-  tracer.warn("folder locked by name", { reason });
+  const reason = `flock (util-linux or busybox) is not installed: ${folder} is locked with the file ${HOLDER_FILE} instead`;
+  tracer.warn("directory locked without flock", { reason });
 }
 
-/** "unknown": there is no such program, or it could not do it. */
+/** Returns "unknown" if the program is missing or failed. */
 function flock(file: number, program: string): Promise<"taken" | "held" | "unknown"> {
   return new Promise((resolve) => {
     const child = spawn(program, ["-n", "-x", "3"], { stdio: ["ignore", "ignore", "ignore", file] });
@@ -102,7 +105,7 @@ async function lockByName(folder: string): Promise<FolderLock> {
   return { by: "name", release };
 }
 
-/** Two that start at once may both find it stale; whoever took away the other's new one gives it back. */
+/** Two processes may both find the lock stale. If one removes the other's new lock file, it restores it. */
 async function removeStale(folder: string, path: string, stale: Holder): Promise<void> {
   const away = `${path}.${nonce()}`;
   await rename(path, away).catch(() => undefined);

@@ -1,5 +1,5 @@
-// The thread beside a master that follows its log: it builds long lists of what there is now and operators' events, so that the
-// thread that leads need not, and answers about the past. It is started by history.ts, with its settings as data.
+// The read replica: a worker thread of the master that follows its log. It takes large list responses and operator
+// events off the main thread, and serves history queries. read-replica.ts starts it.
 import { setImmediate as immediately, setTimeout as pause } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AskedList, OwnFacts } from "../api/types.ts";
@@ -15,26 +15,29 @@ import { stateBefore } from "./log-folder.ts";
 import { LogHistory } from "./log-history.ts";
 import { createTracer } from "./pino-tracer.ts";
 
-/** What is new is fetched for each question, and so often without one: the master does not keep it for ever. Milliseconds. */
+/**
+ * New entries are fetched for each query, and at least this often, because the master retains them only briefly.
+ * Milliseconds.
+ */
 const FETCH_MS = 1_000;
-/** What is new is told so often, while anybody follows it. Milliseconds. */
+/** The interval between change notifications while there are watchers. Milliseconds. */
 const NEWS_MS = 100;
-/** And so often while an operator has subscribed. Milliseconds. */
+/** The fetch interval while an operator is subscribed to events. Milliseconds. */
 const FEED_MS = 20;
-/** A question about the past waits for so long until that has been read. Milliseconds. */
+/** How long a history query waits for the old log to be read. Milliseconds. */
 const PATIENCE_MS = 15_000;
-/** And a list for what is new: then the thread that leads answers. Milliseconds. */
+/** How long a list request waits for the replica to catch up before it falls back to the main thread. Milliseconds. */
 const LIST_PATIENCE_MS = 1_000;
 const LIST_LOOK_MS = 10;
-/** Answers that are kept while nothing changes: what people type into a search is asked once. */
+/** The number of responses cached per state. Bounded, because search queries are rarely repeated. */
 const ANSWERS_KEPT_MAX = 100;
-/** The log's folder may change while the state is read from it; then it is read again, a little later. Milliseconds. */
+/** The log directory may change while the state is read from it, so the read is retried. */
 const READS_OF_STATE_MAX = 5;
 const READ_AGAIN_MS = 200;
-const NOT_READ_YET = { status: 503, value: "The log is still being read; ask again in a moment" };
-const ABANDONED = { status: 503, value: "Nobody was waiting for the answer; ask again" };
+const NOT_READ_YET = { status: 503, value: "The log is still being read; try again shortly" };
+const ABANDONED = { status: 503, value: "The query was canceled; try again" };
 
-assert(parentPort !== null, "this file is for a worker thread");
+assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
 const { dataDirectory, logging } = workerData as HistoryThreadData;
 const tracer: Tracer = await createTracer(logging);
@@ -49,13 +52,13 @@ const ready = new Promise<Follower>((resolve) => {
 let history: Promise<LogHistory> | null = null;
 let lists: Promise<ListDesk> | null = null;
 let feeds: FeedDesk | null = null;
-/** Who is to get operators' events, from its question on. */
+/** The ids of the requests that subscribe to operator events. */
 const fed = new Set<number>();
 let feeding: NodeJS.Timeout | undefined;
 
-/** Questions that somebody waits for: a slider that is dragged and a word that is typed leave many behind. */
+/** Queries that a client still waits for. Dragging the time slider or typing a search abandons many. */
 const wanted = new Set<number>();
-/** Done when the next question about a past moment may begin. */
+/** Serializes the queries about past states. */
 let pastTurn: Promise<unknown> = Promise.resolve();
 
 let isFollowed = false;
@@ -74,17 +77,17 @@ async function reply(id: number, question: Question): Promise<void> {
   wanted.add(id);
   const given = await answerTo(question, () => wanted.has(id)).catch((error: unknown) => {
     tracer.error("history.failed", { path: question.path, error });
-    return { status: 500, value: "The history could not be read; the master's log says why" };
+    return { status: 500, value: "The history could not be read; see the master's log for details" };
   });
   wanted.delete(id);
-  // The thread that leads passes the text on as it is.
+  // The main thread forwards the body unchanged.
   const body = typeof given.value === "string" ? given.value : JSON.stringify(given.value);
   port.postMessage({ kind: "answer", id, answer: { status: given.status, body } } satisfies FromThread);
 }
 
 async function answerTo(question: Question, isWanted: () => boolean): Promise<Answer> {
   const first = await ready;
-  // Not awaited in between: the first questions come together, and must not each read the past into the same folder.
+  // Store the promise, so that concurrent first queries do not each read the history into the same directory.
   history ??= LogHistory.open(dataDirectory, first);
   const { historian, past } = await history;
   await catchUp();
@@ -93,7 +96,7 @@ async function answerTo(question: Question, isWanted: () => boolean): Promise<An
   const isThere = !isOfPast || (await Promise.race([past, pause(PATIENCE_MS, false, { ref: false })]));
   if (!isThere) return NOT_READ_YET;
   if (question.query.at === undefined) return isWanted() ? await answerNow(historian, question) : ABANDONED;
-  // In between it hears who has gone meanwhile.
+  // Yield first, to receive pending cancellations.
   const turn = pastTurn
     .then(() => immediately())
     .then(() => (isWanted() ? answer(historian, question, historyWords) : ABANDONED));
@@ -101,7 +104,7 @@ async function answerTo(question: Question, isWanted: () => boolean): Promise<An
   return await turn;
 }
 
-/** All pages ask anew when something changes: the same question is answered once for each state. */
+/** Every open web UI refetches after a change, so responses are cached for the current state. */
 function answerNow(historian: Historian, question: Question): Promise<Answer> {
   const { index } = historian.now();
   if (answered.index !== index || answered.answers.size >= ANSWERS_KEPT_MAX)
@@ -135,7 +138,7 @@ function unfeed(id: number): void {
   feeding = undefined;
 }
 
-/** A master that follows may itself hear of an entry a moment after the leader has committed it. */
+/** Waits until the replica has applied entry `asOf`. A follower may learn of a commit slightly after the leader. */
 async function hasTaken(newest: Follower, asOf: number): Promise<boolean> {
   const until = performance.now() + LIST_PATIENCE_MS;
   for (;;) {
@@ -175,7 +178,7 @@ async function tellNews(): Promise<void> {
   if (news.touched.length > 0) port.postMessage({ kind: "news", news } satisfies FromThread);
 }
 
-/** After the entry of that index. It is committed, and may be on other masters' disks a moment earlier than on this one's. */
+/** Reads the state after entry `index`. The entry is committed, but may not be on this master's disk yet. */
 async function readState(index: number): Promise<ClusterState> {
   for (let reads = 1; ; reads++) {
     try {
@@ -187,9 +190,9 @@ async function readState(index: number): Promise<ClusterState> {
   }
 }
 
-/** Up to what is committed now; one round for all who ask at the same time. */
+/** Fetches up to the current commit index. Concurrent callers share one fetch. */
 async function catchUp(): Promise<void> {
-  // The round under way may have begun before.
+  // A fetch in progress may have read an older commit index.
   await catching;
   catching ??= fetchNews().finally(() => {
     catching = null;
@@ -204,7 +207,7 @@ async function fetchNews(): Promise<void> {
     end ??= commit;
     if (entries.length === 0) return;
     for (const entry of entries) {
-      if (entry.index !== newest.index + 1) throw new Error(`entries before ${entry.index} are gone already`);
+      if (entry.index !== newest.index + 1) throw new Error(`entries before ${entry.index} are no longer available`);
       newest.take(entry);
     }
     feeds?.release();

@@ -1,4 +1,4 @@
-// What answers about the past need of the wire and of people's words.
+// The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
 import { isTaskCalled } from "../contract/task-name.ts";

@@ -1,5 +1,5 @@
-// A master's reader: a thread that follows the log, builds long lists and operators' events, and answers about any moment. In a
-// small cluster the first question starts it, and it ends when nobody has asked for a while; in a large one it is always there.
+// Manages a master's read replica: a thread that follows the log and serves large lists, operator events and history
+// queries. In a small cluster it starts on the first request and stops when idle. In a large cluster it always runs.
 import { Worker } from "node:worker_threads";
 import { type HandedOver, TakingOver } from "../api/answers/handed-over.ts";
 import { hasObjects } from "../api/answers/reads.ts";
@@ -12,7 +12,7 @@ import type { Tracer } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
 
-/** Data only: it is copied into the thread. */
+/** Plain data, because it is cloned into the thread. */
 export interface HistoryThreadData {
   readonly dataDirectory: string;
   readonly logging: LoggingOptions;
@@ -20,58 +20,61 @@ export interface HistoryThreadData {
 
 export type ToThread =
   | { readonly kind: "question"; readonly id: number; readonly question: Question }
-  /** Nobody waits for the answer to that question any more. */
+  /** Cancels a query. */
   | { readonly kind: "abandon"; readonly id: number }
   | {
       readonly kind: "list";
       readonly id: number;
       readonly asked: AskedList;
-      /** Operators' events are to follow the answer, until "unfeed". */
+      /** Send operator events after the response, until "unfeed". */
       readonly isFed: boolean;
     }
   | { readonly kind: "unfeed"; readonly id: number }
   | { readonly kind: "entries"; readonly entries: readonly LoggedEntry[]; readonly commit: number }
-  /** Whether anybody wants to hear of what is new. */
+  /** Turns change notifications on or off. */
   | { readonly kind: "follow"; readonly isFollowed: boolean };
 
 export type FromThread =
   | { readonly kind: "answer"; readonly id: number; readonly answer: PastAnswer }
-  /** The committed entries from there on, as far as this master has them at hand. */
+  /** Requests the committed entries from this index on, as far as the master has them. */
   | { readonly kind: "want"; readonly from: number }
   | { readonly kind: "news"; readonly news: News }
-  /** It has a state, and so can be asked for lists. */
+  /** The replica has loaded its state and can serve lists. */
   | { readonly kind: "ready" }
-  /** The same for all who asked; null where it cannot say. */
+  /** One response for several identical requests. Null if the replica cannot serve them. */
   | {
       readonly kind: "list";
       readonly ids: readonly number[];
       readonly series: string | null;
       readonly answer: HandedOver | null;
     }
-  /** Records in HTTP chunks, for those who are fed the same. */
+  /** RecordIO records in HTTP chunks, for subscribers that receive identical events. */
   | { readonly kind: "events"; readonly ids: readonly number[]; readonly chunks: Uint8Array }
   | { readonly kind: "forget"; readonly series: string };
 
 export type Post = (message: FromThread, moved?: readonly ArrayBuffer[]) => void;
 
 const THREAD = new URL("./history-thread.ts", import.meta.url);
-/** Nobody has asked for so long: the thread ends. Milliseconds. */
+/** The thread stops after this long without a request. Milliseconds. */
 const IDLE_MS = 10 * 60_000;
-/** One that ended by itself is not started again for a list before that: the thread that leads answers. Milliseconds. */
+/** After the thread crashes, the main thread serves lists for this long instead of restarting it. Milliseconds. */
 const REST_MS = 60_000;
-/** With so many agents and tasks reading the first state takes seconds: that is done before anybody asks. */
+/** With this many agents and tasks, loading the state takes seconds, so the thread is started in advance. */
 const READ_AHEAD_OBJECTS_MIN = 5_000;
 const READ_AHEAD_LOOK_MS = 5_000;
 
 const READ_AHEAD_QUESTION: Question = { path: "overview", query: {} };
 
 export interface HistoryReader extends ListReader, PastReader {
-  /** At most ten times a second, until the returned function is called. @param onEnd the thread has ended by itself */
+  /**
+   * Calls `listener` at most ten times a second, until the returned function is called.
+   * @param onEnd called if the thread exits unexpectedly
+   */
   follow(listener: (news: News) => void, onEnd: () => void): () => void;
   stop(): Promise<void>;
 }
 
-/** Who hears of what is new, with whom to tell when that ends. */
+/** Maps each change listener to its exit callback. */
 type Listeners = Map<(news: News) => void, () => void>;
 
 export function historyReader(data: HistoryThreadData, master: Master, tracer: Tracer): HistoryReader {
@@ -105,7 +108,7 @@ export function historyReader(data: HistoryThreadData, master: Master, tracer: T
   }, READ_AHEAD_LOOK_MS).unref();
   return {
     ask: (question, over) => running().ask(question, over),
-    // The thread may hear of a commit before this one does.
+    // The replica may learn of a commit before the main thread does.
     asOf: () => Math.max(master.status().commitIndex, thread?.toldIndex ?? 0),
     follow(listener, onEnd) {
       listeners.set(listener, onEnd);
@@ -135,7 +138,7 @@ class HistoryThread {
   readonly #feeds = new Map<number, Feed>();
   readonly #taking = new TakingOver();
   readonly #listeners: Listeners;
-  /** Of the newest entry that it told of. */
+  /** The index of the latest change notification. */
   toldIndex = 0;
   #asked = 0;
   #isReady = false;
@@ -156,7 +159,7 @@ class HistoryThread {
     });
     this.#worker.once("exit", (code) => {
       for (const id of [...this.#waiting.keys()])
-        this.#end(id, { status: 503, body: "The reader of history has ended; ask again" });
+        this.#end(id, { status: 503, body: "The history reader has stopped; try again" });
       this.#endLists([...this.#listsWaiting.keys()], null);
       for (const feed of [...this.#feeds.values()]) feed.end();
       if (!this.#isStopped) onEnd(reason || `code ${code}`);

@@ -1,21 +1,20 @@
-// The IP address behind the name of a host, for those who are told an address as text and must be able to dial it.
+// Resolves a host name to the IP address that a master or agent advertises.
 import { lookup } from "node:dns/promises";
 import { ipVersionOf } from "../kernel/address.ts";
 
 const ANY_ADDRESS: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
-/** A master starts without its address in figures if nobody tells it by then. Milliseconds. */
+/** If the lookup takes longer, the master starts without an IP address. Milliseconds. */
 const LOOKUP_MS_MAX = 1_000;
 
-/** Reached from this machine only. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }
 
 /**
- * What an agent tells its tasks, executors and frameworks.
- * @param told what the operator says it is, if anything @param listenHost where the agent listens
- * @returns null if one of the machine's addresses is to be found: it listens on all and nothing was said
- * @throws Error if a name has no address
+ * Returns the IP address that an agent advertises to tasks, executors and frameworks.
+ * @param configured the operator's choice, if any
+ * @returns null if the address must be detected, because none is configured and the agent listens on all interfaces
+ * @throws Error if the name cannot be resolved
  */
 export async function toldIp(told: string | undefined, listenHost: string): Promise<string | null> {
   const host = told ?? listenHost;
@@ -26,11 +25,11 @@ export async function toldIp(told: string | undefined, listenHost: string): Prom
     return told !== undefined && isOwnNameOnly(host, address) ? null : address;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new Error(`"${host}" has no address that tasks could be told (${reason}): give one with --ip`);
+    throw new Error(`cannot resolve "${host}" to an address to advertise to tasks (${reason}): set one with --ip`);
   }
 }
 
-/** What a master tells beside its name; nothing if it cannot be found out soon. */
+/** Returns the IP address that a master advertises with its host name. Empty if the lookup fails or times out. */
 export async function ipOfHost(host: string): Promise<{ readonly ip?: string }> {
   if (ipVersionOf(host) !== null) return { ip: host };
   const late = new Promise<null>((resolve) => setTimeout(resolve, LOOKUP_MS_MAX, null).unref());
@@ -38,7 +37,7 @@ export async function ipOfHost(host: string): Promise<{ readonly ip?: string }> 
   return found === null || isOwnNameOnly(host, found.address) ? {} : { ip: found.address };
 }
 
-/** Debian gives a machine's own name the address 127.0.1.1 in /etc/hosts, which is of no use to others. */
+/** Debian maps a machine's own name to 127.0.1.1 in /etc/hosts, which other machines cannot use. */
 function isOwnNameOnly(host: string, address: string): boolean {
   return isLoopback(address) && !isLoopback(host);
 }

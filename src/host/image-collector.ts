@@ -1,19 +1,19 @@
-// Removes images that nothing uses when the disk under containerd gets full.
+// Removes unused images when containerd's disk is nearly full.
 import { statfs } from "node:fs/promises";
 import type { Agent } from "../agents/agent-types.ts";
 import type { Clock, Timer, Tracer } from "../kernel/ports.ts";
 
 export interface ImageCollection {
-  /** Share of the disk that is to stay free, 0 to 1. */
+  /** The fraction of the disk to keep free, 0 to 1. */
   readonly headroom: number;
-  /** Where containerd keeps its images. */
+  /** containerd's image directory. */
   readonly folder: string;
   readonly intervalMs: number;
-  /** References that stay. */
+  /** Image references that are never removed. */
   readonly excluded: readonly string[];
 }
 
-/** @returns what ends it */
+/** @returns a function that stops the collector */
 export function collectImages(
   { headroom, folder, intervalMs, excluded }: ImageCollection,
   agent: Pick<Agent, "pruneImages">,

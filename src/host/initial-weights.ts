@@ -1,8 +1,11 @@
-// The `--weights` of a master: weights that the cluster begins with.
+// Parses a master's `--weights` flag: the cluster's initial role weights.
 import { parseWeights } from "../api/index.ts";
 import type { RoleWeight } from "../state/events.ts";
 
-/** @param parts `role=weight` each. @throws Error that says which one is wrong and how */
+/**
+ * @param parts each of the form `role=weight`
+ * @throws Error that names the invalid part
+ */
 export function parseInitialWeights(parts: readonly string[]): readonly RoleWeight[] {
   const infos = parts.map((part) => {
     const [, role, weight] = /^\s*([^=]+?)\s*=\s*(\S+)\s*$/.exec(part) ?? [];

@@ -1,14 +1,20 @@
-// Where the drivers for frameworks in Java are: built beside the published package, or by Maven in a checkout.
+// Locates the Java driver jars: in the published package, or in Maven's output in a checkout.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PLACES = [join(ROOT, "dist", "java"), join(ROOT, "clients", "java", "target")];
 
-/** What frameworks were built with: protobuf as `com.google.protobuf` on their own class path, or Mesos' own copy, inside the jar. */
+/**
+ * How the framework uses protobuf: as `com.google.protobuf` on its own class path, or as Mesos' shaded copy inside the
+ * jar.
+ */
 export type JavaPackaging = "plain" | "shaded-protobuf";
 
-/** Its path. @throws Error that says how to build it */
+/**
+ * Returns the jar's path.
+ * @throws Error with build instructions if it is missing
+ */
 export async function javaDriver(packaging: JavaPackaging): Promise<string> {
   const wanted =
     packaging === "plain" ? /^tepui-mesos-[\d.]+\.jar$/ : /^tepui-mesos-[\d.]+-shaded-protobuf\.jar$/;

@@ -1,4 +1,4 @@
-// JSON Web Tokens, by a library: signed by a secret that both sides have, or by somebody else's key whose public half is known.
+// Signs and verifies JSON Web Tokens with jose, using a shared secret or the issuer's public key.
 import { createPublicKey, type KeyObject, randomBytes } from "node:crypto";
 import type { Claims } from "../access/claims.ts";
 
@@ -15,25 +15,25 @@ export const BY_KEY_PAIR = [
   "ES512",
   "EdDSA",
 ];
-/** Clocks of two machines may differ by so much. Seconds. */
+/** The allowed clock skew. Seconds. */
 export const CLOCK_TOLERANCE_SECONDS = 60;
 
 export type JwtKey =
   | { readonly kind: "secret"; readonly bytes: Uint8Array }
   | { readonly kind: "public"; readonly key: KeyObject };
 
-/** Keys as JSON, of SSH, or in a PEM of another kind: taken for a secret, a public one would let everybody sign. */
+/** JWKs, SSH keys and other PEM types. If such a public key were treated as a secret, anyone could sign tokens. */
 const OTHER_KEY = /^\s*\{[\s\S]*"(?:kty|keys)"|^\s*(?:ssh|ecdsa|sk)-\S+ |---- ?BEGIN /;
 
 /**
- * The content of a key file: a PEM with a public key, or else a secret, without the line end that editors add.
- * @throws Error for what is neither
+ * Parses a key file: a PEM public key, or otherwise a secret, without its trailing newline.
+ * @throws Error if it is neither
  */
 export function readJwtKey(text: string): JwtKey {
   if (/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(text)) {
     return { kind: "public", key: createPublicKey(text) };
   }
-  if (OTHER_KEY.test(text)) throw new Error("a key is a shared secret, or a public key as PEM");
+  if (OTHER_KEY.test(text)) throw new Error("the key must be a shared secret or a PEM public key");
   const secret = text.replace(/\r?\n$/, "");
   if (secret === "") throw new Error("the file is empty");
   return { kind: "secret", bytes: Buffer.from(secret) };
@@ -43,7 +43,9 @@ export function newJwtKey(): JwtKey {
   return { kind: "secret", bytes: randomBytes(32) };
 }
 
-/** Null for what is no token, is signed by another key, or does not hold now. */
+/**
+ * Returns the claims, or null if the token is malformed, has an invalid signature, or is outside its validity period.
+ */
 export async function claimsOf(token: string, key: JwtKey): Promise<Claims | null> {
   const { jwtVerify } = await import("jose");
   const algorithms = key.kind === "secret" ? BY_SECRET : BY_KEY_PAIR;
@@ -56,9 +58,9 @@ export async function claimsOf(token: string, key: JwtKey): Promise<Claims | nul
   }
 }
 
-/** @throws Error if only the public half of the key is known */
+/** @throws Error if the key is a public key */
 export async function signedToken(claims: Claims, key: JwtKey): Promise<string> {
-  if (key.kind === "public") throw new Error("tokens cannot be signed by a public key");
+  if (key.kind === "public") throw new Error("cannot sign a token with a public key");
   const { SignJWT } = await import("jose");
   return new SignJWT({ ...claims }).setProtectedHeader({ alg: "HS256", typ: "JWT" }).sign(key.bytes);
 }

@@ -1,16 +1,19 @@
-// The way to bin/tepui.mjs, which puts a master's flags for V8 in front of it: they count from a process' start only.
+// Starts processes through bin/tepui.mjs, which sets a master's V8 flags. These flags only take effect at process
+// start.
 import { join } from "node:path";
 
 const LAUNCHER = join(import.meta.dirname, "..", "..", "bin", "tepui.mjs");
-/** One of a master's flags that nobody else gives. */
+/** A flag that only the launcher sets, and only for masters. */
 const OF_MASTERS = "--no-allocation-site-pretenuring";
-/** The launcher gives it to commands that take no notice of the signal; an agent that inherited it could not be sent away. */
+/**
+ * Flags that child processes must not inherit. An agent with --disable-sigusr1 could not be shut down by that signal.
+ */
 const FOR_THIS_COMMAND: ReadonlySet<string> = new Set(["--disable-sigusr1"]);
 
 /**
- * Program and arguments before the words of a `tepui` process that is to be started.
- * @param nodeFlags win over the launcher's own
- * @param launcher of another installation
+ * Returns the program and arguments that precede the arguments of a new `tepui` process.
+ * @param nodeFlags override the launcher's flags
+ * @param launcher the launcher of another installation
  */
 export function launcherCommand(
   nodeFlags: readonly string[] = process.execArgv,
@@ -19,10 +22,10 @@ export function launcherCommand(
   return ["env", ...Object.entries(sameNode(nodeFlags)).map((pair) => pair.join("=")), launcher];
 }
 
-/** For a master that was started without the launcher: this process starts anew by it, if this Node can do that. */
+/** Re-executes a master through the launcher if it was started without it and this Node supports execve. */
 export function relaunchMaster(words: readonly string[]): void {
   if (words[0] !== "master" || process.execArgv.includes(OF_MASTERS)) return;
-  // A channel to whoever started us would be lost.
+  // execve would lose the IPC channel to the parent.
   if (process.execve === undefined || process.send !== undefined) return;
   process.execve("/bin/sh", ["sh", LAUNCHER, ...words], { ...process.env, ...sameNode(process.execArgv) });
 }

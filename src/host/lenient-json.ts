@@ -1,6 +1,9 @@
-// JSON as people write it by hand: comments, a comma after the last item, single quotes and bare names are no errors.
+// Parses hand-written JSON, allowing comments, trailing commas, single quotes and unquoted keys (JSON5).
 
-/** @param name of the file or flag that it comes from, for the error. @throws Error with the line of what is wrong */
+/**
+ * @param name the file or flag, for error messages
+ * @throws Error with the line of the syntax error
+ */
 export async function parseLenientJson(text: string, name: string): Promise<unknown> {
   try {
     return JSON.parse(text);
@@ -9,7 +12,10 @@ export async function parseLenientJson(text: string, name: string): Promise<unkn
   }
 }
 
-/** Of the names of an object's own fields: the line, from 1, on which each stands. @param text that could be parsed */
+/**
+ * Returns the 1-based line of each top-level key.
+ * @param text must be parseable
+ */
 export function linesOfFields(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>();
   let depth = 0;
@@ -22,10 +28,10 @@ export function linesOfFields(text: string): ReadonlyMap<string, number> {
   return lines;
 }
 
-/** Comments, texts, names and brackets. */
+/** Comments, strings, identifiers and brackets. */
 const TOKENS = /\/\/.*|\/\*[\s\S]*?\*\/|"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|[\w$-]+|[[\]{}]/g;
 
-/** Loaded only for what is no plain JSON. */
+/** json5 is loaded only if the text is not plain JSON. */
 async function parseJson5(text: string, name: string): Promise<unknown> {
   if (text.trim() === "") throw new Error(`${name} is empty`);
   const { default: json5 } = await import("json5");
@@ -34,6 +40,6 @@ async function parseJson5(text: string, name: string): Promise<unknown> {
   } catch (error) {
     const { message, lineNumber = 1 } = error as Error & { readonly lineNumber?: number };
     const place = text.trim().includes("\n") ? `${name}:${lineNumber}` : name;
-    throw new Error(`${place}: no JSON: ${message.replace(/^JSON5: /, "").replace(/ at [\d:]+$/, "")}`);
+    throw new Error(`${place}: invalid JSON: ${message.replace(/^JSON5: /, "").replace(/ at [\d:]+$/, "")}`);
   }
 }

@@ -1,4 +1,4 @@
-// Questions about the whole cluster at the thread that follows the log: the same code answers them as at the thread that leads.
+// Serves cluster-wide list requests on the read replica, with the same code as the main thread.
 import { setImmediate as immediately, setTimeout as pause } from "node:timers/promises";
 import { HandingOver } from "../api/answers/handed-over.ts";
 import { Lists } from "../api/answers/lists.ts";
@@ -13,24 +13,24 @@ import type { Tracer } from "../kernel/ports.ts";
 import type { Post } from "./history.ts";
 import { nodeClock } from "./node-clock.ts";
 
-/** Between two looks at what else there is to do. Milliseconds. */
+/** The longest run before yielding to the event loop. Milliseconds. */
 const SLICE_MS = 10;
 /**
- * After an answer the next to the same question waits for as long as that one took, and no longer than this: so those who ask
- * without pause share answers, and leave half of a core to the masters. Milliseconds.
+ * After a response, the next identical request waits as long as that response took, up to this limit. So clients that
+ * poll continuously share responses and use at most half a core. Milliseconds.
  */
 const REST_MS_MAX = 500;
 
-/** Who asked the same before it was their turn. */
+/** Identical requests that are queued and will share one response. */
 interface Group {
-  /** By whom it was asked last: the rules may have changed. */
+  /** The latest request, because the ACLs may have changed. */
   asked: AskedList;
   isPacked: boolean;
-  /** By their ids: whom to tell when the answer is begun. */
+  /** By request id: the callback for when the response starts being built. */
   readonly askers: Map<number, () => void>;
 }
 
-/** An answer for everybody, as it was after that entry of the log. */
+/** The unfiltered response as of a log index. */
 interface Whole {
   readonly index: number;
   readonly pieces: Pieces;
@@ -43,11 +43,11 @@ export class ListDesk {
   readonly #tracer: Tracer;
   readonly #handing = new HandingOver();
   readonly #waiting = new Map<string, Group>();
-  /** By question, until the other side forgets its pages. */
+  /** By query. Retained until the main thread drops its cached pages. */
   readonly #wholes = new Map<string, Whole>();
-  /** By question: done when the next one may begin. */
+  /** By query: resolves when the next response may start. */
   readonly #turns = new Map<string, Promise<void>>();
-  /** By question: ends of the times for which both sides keep what it was answered with. */
+  /** By query: the timer that expires the cached pages on both threads. */
   readonly #kept = new Map<string, NodeJS.Timeout>();
   #leader: AskedList["leader"] = null;
 
@@ -70,7 +70,7 @@ export class ListDesk {
     this.#tracer = tracer;
   }
 
-  /** @param onBegin the answer shows the state as it is now, or a later one */
+  /** @param onStart called when building starts; the response reflects the state at that time or later */
   ask(id: number, asked: AskedList, onBegin: () => void = () => undefined): void {
     const { question, eyes } = asked;
     const key = JSON.stringify([question, eyes === null ? "all" : eyes.caller]);
@@ -110,23 +110,23 @@ export class ListDesk {
       this.#tracer.error("list failed", { question, error: String(error) });
       this.#post({ kind: "list", ids, series: null, answer: null });
     } finally {
-      // Also for those who see less: they are given parts of the same.
+      // Also for filtered responses, which are derived from the same pages.
       const kept = seriesOf(question);
       if (kept !== null) this.#keep(kept);
     }
   }
 
-  /** The one before, if nothing has happened since. */
+  /** Reuses the previous response if the state is unchanged. */
   async #wholeFor({ question, leader }: AskedList): Promise<Pieces> {
     const series = seriesOf(question);
     const { index } = this.#follower;
-    // Each names the leader.
+    // Every response includes the leader.
     if (leader?.id !== this.#leader?.id) this.#wholes.clear();
     this.#leader = leader;
     const before = series === null ? undefined : this.#wholes.get(series);
     if (before?.index === index) return before.pieces;
     const pieces = (await this.#lists.ask(question))?.made;
-    if (pieces === undefined) throw new Error("given up");
+    if (pieces === undefined) throw new Error("the list build was abandoned");
     if (series !== null) this.#wholes.set(series, { index, pieces });
     return pieces;
   }
@@ -154,7 +154,7 @@ export class ListDesk {
   }
 }
 
-/** The thread has others to hear in between. */
+/** Compresses in time slices, so that the thread can process other messages in between. */
 async function packedInSlices(pieces: ReadonlyMap<string, Uint8Array>): Promise<ReadonlyMap<string, Packed>> {
   const packed = new Map<string, Packed>();
   let began = nodeClock.monotonicMs();

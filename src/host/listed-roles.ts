@@ -1,8 +1,8 @@
-// Reads the `--roles` flag of a master: names separated by commas.
+// Parses a master's `--roles` flag: a comma-separated allowlist of roles.
 import { problemOfRole } from "../contract/role-names.ts";
 import { LISTED_ROLES_MAX } from "../state/limits.ts";
 
-/** @throws Error that says what is wrong */
+/** @throws Error if a role is invalid or there are too many */
 export function parseListedRoles(text: string): ReadonlySet<string> {
   const roles = new Set(
     text

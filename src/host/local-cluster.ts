@@ -1,5 +1,5 @@
-// A whole cluster on this machine, each member an own process: what `tepui up` runs and what tests kill. It starts,
-// stops, kills and restarts processes; it knows nothing of what they say to each other.
+// Runs a cluster on this machine with one process per member, for `tepui up` and tests. It only starts, stops, kills
+// and restarts the processes.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
@@ -7,42 +7,44 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { addressText } from "../kernel/address.ts";
 
-/** How far the ports of one member are from those of the next. */
+/** The distance between the ports of consecutive members. */
 const PORT_STEP = 10;
 const AGENT_PORT_OFFSET = 1;
 const RAFT_PORT_OFFSET = 2;
 const DNS_PORT_OFFSET = 3;
 const PORT_MAX = 65_535;
-/** A process that has not ended so long after being asked to is killed: a busy machine takes its time. Milliseconds. */
+/** A process is killed if it has not exited this long after the signal. Generous, for busy machines. Milliseconds. */
 const STOP_PATIENCE_MS = 60_000;
-/** SIGUSR1 is said again after this time: before a process listens for it Node takes it for itself. Milliseconds. */
+/**
+ * SIGUSR1 is resent at this interval, because Node consumes it until the process installs its handler. Milliseconds.
+ */
 const LEAVE_REPEAT_MS = 1_000;
-/** The services start again so long after they ended by themselves. Milliseconds. */
+/** The delay before the services process is restarted after an unexpected exit. Milliseconds. */
 const SERVICES_PAUSE_MS = 1_000;
-/** The ports that the agents share among themselves for their tasks (Mesos' default range). */
+/** The task port range (Mesos' default), divided among the agents. */
 const TASK_PORTS = { begin: 31_000, end: 32_000 };
 
 export interface LocalClusterOptions {
-  /** Program and arguments before the words of the `tepui` command. */
+  /** The program and arguments that precede the `tepui` arguments. */
   readonly command: readonly string[];
   readonly masters: number;
   readonly agents: number;
-  /** A name or an address of this machine on which all listen; 127.0.0.1 if left out. */
+  /** The host name or address on which all members listen. Defaults to 127.0.0.1. */
   readonly host?: string;
   /** Masters' APIs at P, P+10, …; agents at P+1, P+11, …; Raft at P+2, P+12, … */
   readonly port: number;
   readonly dataDirectory: string;
-  /** On which the masters answer for names, in their order; they do not if left out. */
+  /** The DNS ports of each master. DNS is disabled if omitted. */
   readonly namesPorts?: readonly NamesPorts[];
-  /** Further flags for every master, for every agent. */
+  /** Additional flags for every master and every agent. */
   readonly masterFlags: readonly string[];
   readonly agentFlags: readonly string[];
   /** CPUs and megabytes that each agent offers. */
   readonly cpus: number;
   readonly mem: number;
-  /** Port of their API, and further flags; without this there are none. */
+  /** The API port and additional flags of the services framework. It is not run if omitted. */
   readonly services?: { readonly port: number; readonly flags: readonly string[] };
-  /** Members' log lines go to the terminal; otherwise to files in the data directory. */
+  /** Send the members' logs to the terminal instead of to files in the data directory. */
   readonly logsToTerminal: boolean;
 }
 
@@ -57,26 +59,31 @@ export interface LocalProcess {
   readonly name: string;
   /** `host:port` of its API. */
   readonly api: string;
-  /** Of the current process, while there is one. */
+  /** Undefined while the process is not running. */
   pid(): number | undefined;
   start(): void;
-  /** Sends the signal and waits until the process has ended. @returns whether it did so without being killed */
+  /**
+   * Sends the signal and waits for the process to exit.
+   * @returns whether it exited without having to be killed
+   */
   end(signal: NodeJS.Signals): Promise<boolean>;
 }
 
 export interface LocalCluster {
   readonly masters: readonly LocalProcess[];
   readonly agents: readonly LocalProcess[];
-  /** Not started yet, so that the members are not held up by it. Starts again by itself. */
+  /** Not started automatically, so that it does not slow down the members' startup. Restarted if it exits. */
   readonly services?: LocalProcess;
-  /** Stops all processes; tasks are killed first unless they are to be kept for a later start. */
-  /** @returns agents that did not end by themselves: tasks may be left of them */
+  /**
+   * Stops all processes. Tasks are killed first, unless `keepTasks` is set.
+   * @returns the agents that had to be killed, whose tasks may still be running
+   */
   stop(options: { readonly keepTasks: boolean }): Promise<readonly LocalProcess[]>;
-  /** Calls back when a process ends that nobody asked to. */
+  /** Registers a callback for unexpected process exits. */
   onUnexpectedExit(action: (process: LocalProcess, code: number | null, signal: string | null) => void): void;
 }
 
-/** @throws Error that names the members whose ports are taken */
+/** @throws Error that names the members whose ports are in use */
 export async function startLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   await assertPortsFree(options);
   await mkdir(join(options.dataDirectory, "logs"), { recursive: true });
@@ -96,7 +103,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     ...(services === undefined ? {} : { services }),
     async stop({ keepTasks }) {
       stopping = true;
-      // First, or they would start elsewhere what the agents end.
+      // Stop the services first, or they would relaunch the tasks that the agents kill.
       await services?.end("SIGTERM");
       const ended = await Promise.all(agents.map((each) => each.end(keepTasks ? "SIGTERM" : "SIGUSR1")));
       await Promise.all(masters.map((each) => each.end("SIGTERM")));
@@ -108,11 +115,11 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 
 interface Watch {
   unexpected(process: LocalProcess, code: number | null, signal: string | null): void;
-  /** False once the cluster is being stopped: what starts then would be left behind. */
+  /** False once the cluster is stopping, because a process started then would be orphaned. */
   mayStart(): boolean;
 }
 
-/** A member would end at once, or another cluster be taken for ours. */
+/** Otherwise a member would exit immediately, or another cluster would be mistaken for this one. */
 async function assertPortsFree(options: LocalClusterOptions): Promise<void> {
   const wanted = [
     ...times(options.masters, (i) => [`m${i + 1}`, options.port + i * PORT_STEP] as const),
@@ -122,7 +129,7 @@ async function assertPortsFree(options: LocalClusterOptions): Promise<void> {
   const problems: string[] = [];
   for (const [name, port] of wanted) {
     if (port > PORT_MAX) problems.push(`${name} would need port ${port}, beyond ${PORT_MAX}`);
-    else if (!(await isFree(hostOf(options), port))) problems.push(`port ${port} for ${name} is taken`);
+    else if (!(await isFree(hostOf(options), port))) problems.push(`port ${port} for ${name} is in use`);
   }
   if (problems.length > 0) throw new Error(`${problems.join("; ")}; choose others with --port`);
 }
@@ -131,7 +138,10 @@ export async function isFree(host: string, port: number): Promise<boolean> {
   return (await freePort(host, port)) !== null;
 }
 
-/** @param port 0 for any @returns null if it is taken */
+/**
+ * @param port 0 for any
+ * @returns null if the port is in use
+ */
 function freePort(host: string, port: number): Promise<number | null> {
   const server = createServer();
   return new Promise((resolve) => {
@@ -143,7 +153,7 @@ function freePort(host: string, port: number): Promise<number | null> {
   });
 }
 
-/** For each master the third and the fourth after that of its API, or others if they are taken. */
+/** Picks each master's DNS ports: its API port plus 3 and plus 4, or any free ports if those are in use. */
 export function freeNamesPorts(
   masters: number,
   firstPort: number,
@@ -264,7 +274,7 @@ function localProcess(options: LocalClusterOptions, plan: ProcessPlan): LocalPro
           resolve();
         };
         started.once("exit", onEnd);
-        // It could not be started at all: no exit follows.
+        // The spawn failed, so no exit event follows.
         started.once("error", () => onEnd(null, null));
       });
     },
@@ -287,7 +297,10 @@ function localProcess(options: LocalClusterOptions, plan: ProcessPlan): LocalPro
   return self;
 }
 
-/** In a group of its own, so that Ctrl-C reaches it only through us; the channel tells it if we die. */
+/**
+ * Spawns in a separate process group, so that Ctrl-C reaches only the parent. The IPC channel lets the child detect the
+ * parent's death.
+ */
 function launch(options: LocalClusterOptions, plan: ProcessPlan): ChildProcess {
   const [program = "", ...before] = options.command;
   const output = options.logsToTerminal ? "inherit" : "pipe";
@@ -310,7 +323,7 @@ function launch(options: LocalClusterOptions, plan: ProcessPlan): ChildProcess {
   return child;
 }
 
-/** The config file of the command that starts us says nothing of its members. */
+/** The parent command's config file does not apply to the members. */
 function withoutConfig(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const { TEPUI_CONFIG: _own, ...rest } = env;
   return rest;

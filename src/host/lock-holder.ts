@@ -1,4 +1,5 @@
-// Who holds a folder, as a file says it, and whether that process is still there: for where the kernel cannot be asked.
+// The lock file's record of the process that holds a directory, and a liveness check for it. Used when flock is
+// unavailable.
 import { closeSync, openSync } from "node:fs";
 import { readFile, readlink, rm } from "node:fs/promises";
 import { connect, createServer } from "node:net";
@@ -8,12 +9,12 @@ import { join } from "node:path";
 export interface Holder {
   readonly pid: number;
   readonly host: string;
-  /** Clock ticks between the machine's start and the process's; null where /proc does not tell. */
+  /** The process start time in clock ticks since boot. Null if /proc is unavailable. */
   readonly startTicks: string | null;
   readonly bootId: string | null;
-  /** In another one process ids mean other processes: containers. */
+  /** Process ids are only comparable within one PID namespace. */
   readonly pidNamespace?: string | null;
-  /** Name of a socket in the folder on which the holder listens. */
+  /** The name of a socket in the directory on which the holder listens. */
   readonly socket?: string | null;
   readonly since: string;
 }
@@ -30,7 +31,7 @@ export async function ownHolder(socket: string | null): Promise<Holder> {
   };
 }
 
-/** Null if the file is missing or holds something else. */
+/** Returns null if the file is missing or invalid. */
 export async function readHolder(path: string): Promise<Holder | null> {
   try {
     const value: unknown = JSON.parse(await readFile(path, "utf8"));
@@ -41,11 +42,11 @@ export async function readHolder(path: string): Promise<Holder | null> {
   }
 }
 
-/** True also for one of which nothing can be known: on another machine, or in another container without a socket. */
+/** Also true if the holder cannot be checked: it is on another machine, or in another container without a socket. */
 export async function isAlive(folder: string, holder: Holder): Promise<boolean> {
   const own = await bootId();
   const isThisKernel = own === null ? holder.host === hostname() : holder.bootId === own;
-  // The same machine before its last start, or another one.
+  // Either this machine before a reboot, or another machine.
   if (!isThisKernel) return holder.host !== hostname();
   if ((holder.pidNamespace ?? null) !== (await pidNamespace()))
     return holder.socket == null || (await isListening(folder, holder.socket));
@@ -57,9 +58,9 @@ export async function isAlive(folder: string, holder: Holder): Promise<boolean> 
   return holder.startTicks === (await startTicks(holder.pid));
 }
 
-/** While it is open, others on this kernel can see that its process lives, from whatever container. */
+/** A listening socket that shows processes in any container on this kernel that the holder is alive. */
 export interface Beacon {
-  /** Null where the file system has no sockets. */
+  /** Null if the file system does not support sockets. */
   readonly name: string | null;
   close(): Promise<void>;
 }
@@ -78,7 +79,7 @@ export function openBeacon(folder: string, name: string): Promise<Beacon> {
       resolve({ name: null, close: async () => undefined });
     });
     server.listen(at.path, () => resolve({ name, close }));
-    // It holds no process up that has nothing else to do.
+    // The socket must not keep the process alive.
     server.unref();
   });
 }
@@ -99,7 +100,7 @@ function isListening(folder: string, name: string): Promise<boolean> {
   });
 }
 
-/** A socket's path may have some hundred bytes at most, a folder's many more: by its descriptor it is always short. */
+/** Socket paths are limited to about 100 bytes, so the directory is addressed through a file descriptor. */
 function addressOf(folder: string, name: string): { readonly path: string; release(): void } {
   if (process.platform !== "linux") return { path: join(folder, name), release: () => undefined };
   const descriptor = openSync(folder, "r");
@@ -117,7 +118,7 @@ async function pidNamespace(): Promise<string | null> {
   return readlink("/proc/self/ns/pid").catch(() => null);
 }
 
-/** Field 22 of /proc/PID/stat; the name before it, in parentheses, may hold anything. */
+/** Field 22 of /proc/PID/stat. The parenthesized command name before it may contain any character. */
 async function startTicks(pid: number): Promise<string | null> {
   return readFile(`/proc/${pid}/stat`, "utf8").then(
     (text) => text.slice(text.lastIndexOf(")") + 2).split(" ")[19] ?? null,

@@ -1,9 +1,9 @@
-// A whole log as one file (`tepui log export`), and back (`import`): segments, snapshots, archive and hard state of a
-// master, to be moved between machines or kept as a backup. The format is in docs/internals/log-format.md.
+// Exports a master's log (segments, snapshots, archive and hard state) to a single file and imports it again, for
+// migration and backup. The format is in docs/internals/log-format.md.
 //
-// A running master goes on meanwhile. What is written to is copied as long as it was at the beginning; its last batch may
-// be cut in two there, which opening takes for a write that power has interrupted. All files are opened before the first is
-// read, so that one that is removed meanwhile can be read all the same.
+// The master may keep running during an export. Growing files are copied up to their initial length, so the last batch
+// may be truncated; opening the log treats that as a torn write. All files are opened before any is read, so that they
+// stay readable if they are deleted.
 
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -22,11 +22,11 @@ const SUFFIX_BYTES = 8;
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 const OPENING_TRIES_MAX = 20;
-/** Of a log, its archive included; nothing that leads out of the folder. */
+/** A valid path of a log or archive file. It cannot escape the directory. */
 const NAME = /^(archive\/)?[0-9a-zA-Z][0-9a-zA-Z.-]*$/;
 
 interface Listed {
-  /** Relative to the log's folder. */
+  /** Relative to the log directory. */
   readonly path: string;
   readonly bytes: number;
 }
@@ -37,9 +37,9 @@ interface Opened extends Listed {
 
 interface Manifest {
   readonly files: readonly Listed[];
-  /** Of this export: what several machines make of one file belongs together. Missing in old ones. */
+  /** Identifies the export, so that masters restored from the same file form one cluster. Absent in old exports. */
   readonly id?: string;
-  /** The master was running: its vote may be another one by now. */
+  /** The master was running, so its vote may have changed since. */
   readonly isLive?: boolean;
 }
 
@@ -47,15 +47,14 @@ export interface LogFileSummary {
   readonly files: number;
   /** Uncompressed. */
   readonly bytes: number;
-  /** Of the export; "" if it is of an old version. */
+  /** The export's id; "" for old exports. */
   readonly id: string;
 }
 
 /**
- * The file gets its name when all of it is durable; until then it is beside it, under a name that ends in `.partial`, and is
- * removed if something fails.
- * @param file its path, or "-" for standard output
- * @param signal gives it up
+ * Writes to a `.partial` file and renames it once it is durable. The partial file is removed on failure.
+ * @param file the path, or "-" for standard output
+ * @param signal aborts the export
  * @param isLive the master is running
  */
 export async function exportLog(
@@ -98,7 +97,7 @@ async function packAll(packer: Packer, manifest: Manifest, opened: readonly Open
   await packer.finish();
 }
 
-/** A running master may remove a file between the look at its folder and the opening: then all begins anew. */
+/** Retries if a running master deletes a file between listing and opening. */
 async function openAll(folder: string): Promise<readonly Opened[]> {
   for (let tries = 1; ; tries++) {
     const opened: Opened[] = [];
@@ -112,7 +111,7 @@ async function openAll(folder: string): Promise<readonly Opened[]> {
       if (tries < OPENING_TRIES_MAX && isMissing(error)) continue;
       throw error;
     }
-    if (opened.length === 0) throw new Error(`${folder} holds no log`);
+    if (opened.length === 0) throw new Error(`${folder} contains no log`);
     return opened;
   }
 }
@@ -126,9 +125,10 @@ function isMissing(error: unknown): boolean {
 }
 
 /**
- * @param signal gives it up
- * @param use changes the log in the folder before the master can find it there; without it the log stays the old master's
- * @throws LogDamage if the file is not whole; Error if the directory holds anything. Then nothing is left behind.
+ * Leaves nothing behind on failure.
+ * @param signal aborts the import
+ * @param transform modifies the log before it is moved into place; without it the log keeps the old master's identity
+ * @throws LogDamage if the file is corrupt; Error if the directory is not empty
  */
 export async function importLog(
   file: string,
@@ -141,14 +141,14 @@ export async function importLog(
     (name) => !name.startsWith("lock") && name !== FAILURES_FILE,
   );
   if (there.length > 0)
-    throw new Error(`${dataDirectory} is not empty: a log is imported into a new directory only`);
+    throw new Error(`${dataDirectory} is not empty: a log can only be imported into a new directory`);
   const partial = join(dataDirectory, `${LOG_FOLDER}.importing`);
   try {
     const manifest = await unpackInto(file, partial, signal);
     const summary = summaryOf(manifest);
     if (manifest.isLive === true && use === undefined)
       throw new Error(
-        `${file} is of a running master, whose vote may be another one by now: make a new cluster of it with tepui restore`,
+        `${file} was exported from a running master, whose vote may have changed since: create a new cluster from it with tepui restore`,
       );
     await use?.(partial, summary);
     await rename(partial, join(dataDirectory, LOG_FOLDER));
@@ -182,7 +182,7 @@ async function unpackInto(file: string, folder: string, signal: AbortSignal | un
   }
 }
 
-/** What was packed, as one run of bytes. */
+/** Reads the decompressed content as one byte stream. */
 class Content {
   readonly #file: string;
   readonly #pieces: AsyncIterator<Uint8Array>;
@@ -193,11 +193,14 @@ class Content {
     this.#pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** The next bytes in parts, `length` in all. Rejects with LogDamage if there are fewer. */
+  /**
+   * Yields the next `length` bytes in chunks.
+   * @throws LogDamage if there are fewer
+   */
   async *take(length: number): AsyncGenerator<Uint8Array> {
     for (let left = length; left > 0; ) {
       if (this.#rest.length === 0 && !(await this.#more()))
-        throw new LogDamage(this.#file, 0, "it holds less than its list of files says");
+        throw new LogDamage(this.#file, 0, "the content is shorter than its manifest states");
       const part = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(part.length);
       left -= part.length;
@@ -217,7 +220,7 @@ class Content {
 
   async end(): Promise<void> {
     if (this.#rest.length > 0 || (await this.#more()))
-      throw new LogDamage(this.#file, 0, "it holds more than its list of files says");
+      throw new LogDamage(this.#file, 0, "the content is longer than its manifest states");
   }
 
   async #more(): Promise<boolean> {
@@ -230,14 +233,14 @@ class Content {
 async function readManifest(file: string, content: Content): Promise<Manifest> {
   const head = await content.whole(4);
   const length = new DataView(head.buffer).getUint32(0, true);
-  if (length > MANIFEST_BYTES_MAX) throw new LogDamage(file, 0, "its list of files is too long");
+  if (length > MANIFEST_BYTES_MAX) throw new LogDamage(file, 0, "the manifest is too long");
   const value: unknown = JSON.parse(new TextDecoder().decode(await content.whole(length)));
   const { files, id, isLive } = (typeof value === "object" && value !== null ? value : {}) as Record<
     string,
     unknown
   >;
   if (!Array.isArray(files) || !files.every(isListed))
-    throw new LogDamage(file, 0, "its list of files is not well formed");
+    throw new LogDamage(file, 0, "the manifest is malformed");
   return { files, ...(typeof id === "string" ? { id } : {}), isLive: isLive === true };
 }
 
@@ -247,7 +250,7 @@ function isListed(value: unknown): value is Listed {
   return typeof path === "string" && NAME.test(path) && Number.isSafeInteger(bytes) && Number(bytes) >= 0;
 }
 
-/** Without what is unfinished, damaged or a lock. */
+/** Excludes temporary and quarantined files. */
 async function listFiles(folder: string): Promise<readonly string[]> {
   const listed: string[] = [];
   const archived = await readdir(join(folder, "archive")).catch(() => []);
@@ -263,7 +266,7 @@ async function packFile(packer: Packer, { path, bytes, handle }: Opened): Promis
   for (let at = 0; at < bytes; ) {
     const length = Math.min(READ_BYTES, bytes - at);
     const { bytesRead, buffer } = await handle.read(new Uint8Array(length), 0, length, at);
-    if (bytesRead === 0) throw new Error(`${path} became shorter while it was read: try again`);
+    if (bytesRead === 0) throw new Error(`${path} was truncated while it was being read: try again`);
     await packer.write(buffer.subarray(0, bytesRead));
     at += bytesRead;
   }
@@ -294,9 +297,9 @@ function decodeHeader(file: string, bytes: Uint8Array): Compressor {
   const text = new TextDecoder();
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length < HEADER_BYTES || text.decode(bytes.subarray(0, 8)) !== MAGIC)
-    throw new LogDamage(file, 0, "it is no exported log");
+    throw new LogDamage(file, 0, "not an exported log");
   if (view.getUint32(HEADER_BYTES - 4, true) !== crc32c(bytes, 0, HEADER_BYTES - 4))
-    throw new LogDamage(file, 0, "the checksum of its header does not match");
+    throw new LogDamage(file, 0, "header checksum mismatch");
   if (view.getUint32(8, true) !== VERSION)
     throw new Error(`${file} has version ${view.getUint32(8, true)}, this program reads ${VERSION}`);
   const suffix = text.decode(bytes.subarray(SUFFIX_AT, SUFFIX_AT + SUFFIX_BYTES)).replace(/\0+$/, "");
@@ -313,16 +316,16 @@ function lengthOf(bytes: Uint8Array): Uint8Array {
 
 interface Output {
   write(bytes: Uint8Array): Promise<void>;
-  /** A file has its name and is durable then. */
+  /** Syncs the file and gives it its final name. */
   finish(): Promise<void>;
-  /** Instead of `finish`: nothing is left of a file. */
+  /** Removes the partial file. Called instead of `finish`. */
   discard(): Promise<void>;
 }
 
 async function openOutput(file: string): Promise<Output> {
   const nothing = async (): Promise<void> => undefined;
   if (file === "-") return { write: writeToStdout, finish: nothing, discard: nothing };
-  if (await exists(file)) throw new Error(`${file} is there already`);
+  if (await exists(file)) throw new Error(`${file} already exists`);
   const partial = `${file}.${process.pid}.partial`;
   const handle = await open(partial, "w");
   return {
@@ -330,7 +333,7 @@ async function openOutput(file: string): Promise<Output> {
     async finish() {
       await handle.sync();
       await handle.close();
-      if (await exists(file)) throw new Error(`${file} has come to be there meanwhile`);
+      if (await exists(file)) throw new Error(`${file} was created by another process during the export`);
       await rename(partial, file);
       await syncFolder(dirname(file));
     },

@@ -1,6 +1,5 @@
-// A master's log folder and its archive for tools, also while the master runs: the entries that count, and the state
-// before any of them.
-// Nothing is changed on the disk.
+// Read-only access to a master's log directory and archive, for tools: the effective entries, and the state at any
+// index. The master may be running.
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,17 +22,20 @@ export { contentOf };
 
 export const LOG_FOLDER = "log";
 
-/** All records in the order on disk, or those of segments that go on to some entry. @throws Error if there is no log */
+/**
+ * Yields the records in disk order, skipping segments that end before entry `from`.
+ * @throws Error if there is no log
+ */
 export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerator<LogRecord> {
   const directory = join(dataDirectory, LOG_FOLDER);
   const found = await stat(directory).catch(() => undefined);
   if (found?.isDirectory() !== true) {
-    throw new Error(`${directory} is no log; give a master's data directory`);
+    throw new Error(`${directory} is not a log directory; specify a master's data directory`);
   }
   yield* readLog({ ...readOptions(dataDirectory), from });
 }
 
-/** For the log room's own readers. */
+/** The options for the readers in src/log. */
 export function readOptions(dataDirectory: string): ReadOptions {
   return { disk: createReadOnlyNodeDisk(dataDirectory), directory: LOG_FOLDER, compressors: compressors() };
 }
@@ -43,9 +45,9 @@ export type EffectiveRecord =
   | { readonly kind: "entry"; readonly entry: LogEntry };
 
 /**
- * The entries that no later one has replaced (a new leader overwrites what was never committed), ascending. Two passes
- * over the folder: what is appended in between is left out.
- * @param from a long log is read from about there on; some entries before it may come too
+ * Yields the entries that were not overwritten by a later leader, in ascending order. It reads the directory twice and
+ * omits entries appended in between.
+ * @param from where to start reading; some earlier entries may be included
  */
 export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncGenerator<EffectiveRecord> {
   const positions = new Set(await effectivePositions(dataDirectory, from));
@@ -56,15 +58,16 @@ export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncG
   }
 }
 
-/** That entry and those after it, but for damaged ones. */
+/** Yields the entries from `first` on, skipping corrupt ones. */
 export async function* entriesFrom(dataDirectory: string, first: number): AsyncGenerator<LogEntry> {
   for await (const record of effectiveEntries(dataDirectory, first))
     if (record.kind === "entry" && record.entry.index >= first) yield record.entry;
 }
 
 /**
- * Positions among the entries on disk. A reset makes void what no snapshot vouches for: where an entry has the index and
- * the term of a snapshot, it and all before it are the cluster's (Raft paper, log matching).
+ * Returns the positions of the effective entries among those on disk. A reset discards the entries that no snapshot
+ * confirms. An entry with a snapshot's index and term is confirmed, as are all before it (Raft paper, Log Matching
+ * Property).
  */
 async function effectivePositions(dataDirectory: string, from: number): Promise<number[]> {
   const kept: { readonly index: number; readonly term: number; readonly position: number }[] = [];
@@ -82,14 +85,17 @@ async function effectivePositions(dataDirectory: string, from: number): Promise<
   return kept.map((each) => each.position);
 }
 
-/** The state after the entry before this one. @throws Error if the log does not reach back far enough */
+/**
+ * Returns the state after entry `index - 1`.
+ * @throws Error if the log does not reach back far enough
+ */
 export async function stateBefore(dataDirectory: string, index: number): Promise<ClusterState> {
   const { snapshot, state } = await newestStateBefore(dataDirectory, index);
   if (!state.ok) throw new Error(state.error.message);
   let next = (snapshot?.index ?? 0) + 1;
   for await (const entry of entriesFrom(dataDirectory, next)) {
     if (next >= index) break;
-    if (entry.index > next) throw new Error(`entries ${next} to ${entry.index - 1} are not kept any more`);
+    if (entry.index > next) throw new Error(`entries ${next} to ${entry.index - 1} are no longer retained`);
     next++;
     const content = contentOf(entry);
     if (content !== null) evolveBy(state.value, content);
@@ -99,8 +105,8 @@ export async function stateBefore(dataDirectory: string, index: number): Promise
 }
 
 /**
- * The first entry after which the state is known; 0 if all that ever happened is kept.
- * @param from nothing is known of what comes before this entry
+ * Returns the lowest index whose state can be reconstructed; 0 if the whole history is retained.
+ * @param from ignore the entries before this one
  * @throws Error if there is no log
  */
 export async function oldestKnownState(dataDirectory: string, from = 0): Promise<number> {
@@ -115,7 +121,7 @@ export async function oldestKnownState(dataDirectory: string, from = 0): Promise
   return 0;
 }
 
-/** Of the newest good snapshot; the one before leads to the same state, if the entries in between are kept. */
+/** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */
 async function newestStateBefore(dataDirectory: string, index: number) {
   const snapshots: LogPoint[] = [];
   for await (const record of logRecords(dataDirectory)) {
@@ -132,10 +138,13 @@ async function newestStateBefore(dataDirectory: string, index: number) {
   return { snapshot: null, state: stateOf(undefined) };
 }
 
-/** The packed state in a snapshot of the log or its archive. @throws LogDamage */
+/**
+ * Returns the encoded state in a snapshot of the log or its archive.
+ * @throws LogDamage
+ */
 export async function snapshotContent(dataDirectory: string, point: LogPoint): Promise<Uint8Array> {
   const reader = await openSnapshot(readOptions(dataDirectory), point);
-  if (reader === undefined) throw new Error(`the snapshot of entry ${point.index} has gone away; try again`);
+  if (reader === undefined) throw new Error(`the snapshot at entry ${point.index} was deleted; try again`);
   try {
     const whole = await reader.read(0, reader.meta.bytes);
     return whole.subarray(decodeMembership(whole).end);

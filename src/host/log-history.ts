@@ -1,5 +1,5 @@
-// The history of a master's log: what is older than the first question is read from the log's folder, aside, and what comes
-// afterwards is in whoever follows the log.
+// The history of a master's log. Entries older than the first query are read from the log directory in the background;
+// newer ones come from the log follower.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { readOnto, shelve } from "./shelved-log.ts";
 
 export class LogHistory {
   readonly historian: Historian;
-  /** Resolves when all that was before has been read. */
+  /** Resolves when the older entries have been read. */
   readonly past: Promise<true>;
   readonly #shelf: Shelf;
 
@@ -20,7 +20,7 @@ export class LogHistory {
     this.past = this.#readPast(dataDirectory, newest.index);
   }
 
-  /** @param newest goes on with the log; its stretches are to be shelved when they are long */
+  /** @param follower keeps following the log; its segments must be flushed to the cache when they grow long */
   static async open(dataDirectory: string, newest: Follower): Promise<LogHistory> {
     const folder = join(dataDirectory, "history");
     await mkdir(folder, { recursive: true, mode: 0o700 });

@@ -1,5 +1,5 @@
-// A part of a log as a file of its own: the state before it, and its entries. Replayed anywhere it gives the same states to
-// the byte. No master can lead with it: it has one voter, which is nobody.
+// Exports a range of a log: the state before it, and its entries. Replaying it gives byte-identical states. No master
+// can become leader with it, because its only voter is a placeholder.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,17 +11,17 @@ import { entriesFrom, LOG_FOLDER } from "./log-folder.ts";
 import { createNodeDisk } from "./node-disk.ts";
 
 export interface Slice {
-  /** Of its entries. */
+  /** The first and last entry index. */
   readonly first: number;
   readonly last: number;
-  /** Before the first, packed; null at the beginning of all. */
+  /** The encoded state before the first entry; null at the start of the log. */
   readonly state: Uint8Array | null;
 }
 
 const ENTRIES_AT_ONCE = 1_000;
 const MEMBERSHIP = { voters: [asId<never>("a-slice-of-a-log")], outgoing: [], learners: [], contacts: {} };
 
-/** @throws Error if entries are missing, or the file is there already */
+/** @throws Error if entries are missing or the file already exists */
 export async function exportSlice(
   dataDirectory: string,
   file: string,
@@ -66,5 +66,5 @@ async function* entriesOf(dataDirectory: string, { first, last }: Slice): AsyncG
     yield entry;
     if (next++ === last) return;
   }
-  throw new Error(`entry ${next} is not kept any more, or not there yet`);
+  throw new Error(`entry ${next} is no longer retained or does not exist yet`);
 }

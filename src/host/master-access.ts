@@ -1,5 +1,5 @@
-// Who may call a master: those that its files name, those who hold a token that the cluster has given, and whoever a JSON Web
-// Token names.
+// Authentication on a master. It accepts principals from its credentials file, tokens that the cluster issued, and JSON
+// Web Tokens.
 import { callerOfClaims } from "../access/claims.ts";
 import type { Register } from "../access/identify.ts";
 import type { Tracer } from "../kernel/ports.ts";
@@ -12,9 +12,9 @@ import { openSignIn, type SignInSettings } from "./sign-in.ts";
 
 export interface MasterAccessConfig {
   readonly paths: AccessPaths;
-  /** Where people sign in. */
+  /** The OpenID Connect provider for users. */
   readonly signIn?: SignInSettings;
-  /** Of whom it is asked who they are. */
+  /** Which kinds of client must authenticate. */
   readonly asks: {
     readonly readonly: boolean;
     readonly readwrite: boolean;
@@ -28,7 +28,7 @@ export const OPEN_TO_ALL: MasterAccessConfig = {
   asks: { readonly: false, readwrite: false, frameworks: false, agents: false },
 };
 
-/** @throws Error that names a file and what is wrong with it */
+/** @throws Error that names the invalid file and the problem */
 export function openMasterAccess({ paths }: MasterAccessConfig, tracer: Tracer): Promise<AccessFiles> {
   return watchAccessFiles(paths, tracer);
 }
@@ -52,7 +52,7 @@ export function registerOf(
       const key = files.jwtKey();
       const claims = key === null ? null : await claimsOf(token, key);
       const caller = claims === null ? null : callerOfClaims(claims);
-      // Executors are known to their agents alone.
+      // Executor tokens are valid only on their agent.
       if (caller !== null) return caller.executor === undefined ? caller : null;
       return personOf === null ? null : await personOf(token);
     }),

@@ -1,5 +1,5 @@
-// Tells a DNS server what this master knows of the cluster: first all of it, then what changes. The thread that decides only
-// notes what an event is about and hands over what is there, encoded as it is; everything else is the server's work.
+// Feeds the cluster state to the DNS server: a full sync first, then changes. The main thread only records which
+// objects an event touched and sends them still encoded; the DNS thread does the rest.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { type EncodedMessage, encodedOf } from "../kernel/encoded.ts";
 import type { AgentId, FrameworkId, TaskId } from "../kernel/ids.ts";
@@ -10,18 +10,18 @@ import type { ClusterState, Framework, Task, TaskStatus } from "../state/model.t
 import { ServicesHealth } from "./names-health.ts";
 import { parseAddress } from "./tcp-network.ts";
 
-/** Changes are gathered for so long. Milliseconds. */
+/** How long changes are batched. Milliseconds. */
 const GATHER_MS = 50;
-/** So often it is looked whether the state was replaced as a whole, and who the masters are. Milliseconds. */
+/** How often to check whether the state was replaced or the masters changed. Milliseconds. */
 const LOOK_MS = 500;
-/** In one message: about a millisecond of this thread. */
+/** About one millisecond of work on the main thread. */
 const CHANGES_PER_MESSAGE_MAX = 100;
 
 export interface NamesFeed {
   stop(): void;
 }
 
-/** @param tell resolves when the changes have been taken in, and more may follow */
+/** @param send resolves when the changes have been applied, which provides backpressure */
 export function startNamesFeed(
   master: Master,
   tell: (changes: readonly Change[]) => Promise<void>,
@@ -39,7 +39,7 @@ class Feed {
   #endWatch: () => void = () => undefined;
   #touched = new Touched();
   #health = new ServicesHealth();
-  /** What is being told; null while nothing is. */
+  /** The changes being sent; null while idle. */
   #telling: Iterator<Change | null> | null = null;
   #masters = "";
   #isStopped = false;
@@ -96,10 +96,10 @@ class Feed {
   }
 
   async #go(changes: Iterator<Change | null>): Promise<void> {
-    // Another takes its place when the state does.
+    // The iterator is replaced when the state is replaced.
     while (this.#telling === changes && !this.#isStopped) {
       const { some, isAll } = take(changes, CHANGES_PER_MESSAGE_MAX);
-      // Where nothing is told of what was looked at, others come in between all the same.
+      // Yield to the event loop even if the batch is empty.
       await (some.length > 0 ? this.#tell(some) : nextTurn());
       if (!isAll || this.#telling !== changes) continue;
       this.#telling = null;
@@ -117,7 +117,7 @@ class Feed {
     return JSON.stringify(this.#masterPlaces());
   }
 
-  /** In the order of their ids. */
+  /** Sorted by id. */
   #masterPlaces(): readonly MasterPlace[] {
     const { leader } = this.#master.status();
     return this.#master
@@ -132,7 +132,7 @@ interface Taken {
   readonly isAll: boolean;
 }
 
-/** @param steps of which some may be for nothing */
+/** @param steps how often to advance the iterator, including steps that yield null */
 function take(changes: Iterator<Change | null>, steps: number): Taken {
   const some: Change[] = [];
   for (let i = 0; i < steps; i++) {
@@ -143,7 +143,7 @@ function take(changes: Iterator<Change | null>, steps: number): Taken {
   return { some, isAll: false };
 }
 
-/** What events were about, until it is told how it is now. */
+/** The objects that events have touched since their state was last sent. */
 class Touched {
   readonly agents = new Set<AgentId>();
   readonly frameworks = new Set<FrameworkId>();
@@ -153,7 +153,7 @@ class Touched {
     return this.agents.size + this.frameworks.size + this.tasks.size === 0;
   }
 
-  /** @returns whether it has to do with names */
+  /** @returns whether the event affects DNS */
   add(event: Event): boolean {
     switch (event.kind) {
       case "TaskStatusUpdated":
@@ -185,7 +185,7 @@ class Touched {
   }
 }
 
-/** The Maps are read while they change: what changes is told again afterwards. */
+/** The maps may change during iteration. Changed objects are sent again afterwards. */
 function* wholeOf(state: ClusterState, masters: Change, health: ServicesHealth): Generator<Change | null> {
   yield { kind: "begin" };
   yield masters;
@@ -208,7 +208,7 @@ function* newsOf(state: ClusterState, touched: Touched, others: readonly Change[
   }
 }
 
-/** One that is disconnected may come back, and its tasks go on meanwhile. */
+/** A disconnected agent keeps its records, because it may reconnect and its tasks keep running. */
 function agentNow(state: ClusterState, id: AgentId): Change {
   const agent = state.agents.get(id);
   if (agent === undefined || agent.connection.kind === "unreachable")
@@ -222,7 +222,7 @@ function frameworkNow(state: ClusterState, id: FrameworkId): Change {
   return { kind: "framework", id, info: framework === undefined ? null : frameworkPlace(framework) };
 }
 
-/** Where its page is, else the host that it names. */
+/** The address of the framework's web UI, or else its hostname. */
 function frameworkPlace({ spec }: Framework): FrameworkPlace {
   const { webui_url: page, hostname } = spec.wire;
   const url = typeof page === "string" && URL.canParse(page) ? new URL(page) : null;
@@ -242,7 +242,7 @@ function taskNow(framework: Framework, id: TaskId): Change {
   return { kind: "task", frameworkId: framework.id, id, task: isThere ? runningTask(task) : null };
 }
 
-/** One that is to end gets no new clients. */
+/** A task that is being killed should get no new clients. */
 function isNamed({ state, kill }: Task): boolean {
   return state === "TASK_RUNNING" && kill === null;
 }
@@ -252,7 +252,7 @@ function runningTask({ agentId, wire, unacknowledged, statuses }: Task): Running
   return { agentId, info: wire, status: status === undefined ? null : encodedStatus(status) };
 }
 
-/** Bytes may be a view of much more memory, all of which would be copied to the other thread. */
+/** Copies the bytes, because a view would clone its whole backing buffer to the other thread. */
 function encodedStatus({ wire }: TaskStatus): EncodedMessage | object {
   return wire instanceof Uint8Array ? encodedOf(wire) : (wire as EncodedMessage | object);
 }

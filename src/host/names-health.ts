@@ -1,31 +1,32 @@
-// Health that Mesos does not know: services make checks of their own, and keep in their store, which every master has, what came
-// of them. Only instances that are checked and not healthy or not ready, and those that are so no more, are told on.
+// Derives instance health for DNS from the services framework's store. That framework runs its own checks, which Mesos
+// does not see, and saves the results in a store that every master has. Only instances that become, or stop being,
+// unhealthy or unready are reported.
 import type { Change } from "../names/changes.ts";
 import type { StoreEvent } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
 import { type Store, type StoreName, type Stores, storeIdOf } from "../state/stores.ts";
 
-/** Keys of instances in a store of services, and what is in the values of some. */
+/** The key prefix of instances in the store, and substrings that identify their states. */
 const INSTANCES = "instance/";
 const HEALTHY = '"isHealthy":true';
 const UNHEALTHY = '"isHealthy":false';
 const NOT_READY = '"isReady":false';
 const AT_REST = '"condition":"Scheduled"';
-/** In the definition that an instance has. */
+/** Occurs in a service definition that has health checks. */
 const CHECKED = '"healthChecks":[{';
 
 export class ServicesHealth {
-  /** Those that were told of, by store and key. */
+  /** The instances that were reported as unhealthy, by store and key. */
   readonly #told = new Set<string>();
   #news: Change[] = [];
 
-  /** All that is unhealthy now; null for each that is not, so that the reader can rest. */
+  /** Yields every unhealthy instance, and null for each other entry, so that the consumer can pause. */
   *whole({ stores }: ClusterState): Generator<Change | null> {
     for (const store of stores.all.values())
       for (const { key, value } of store.entries.values()) yield this.#changeOf(store, store, key, value);
   }
 
-  /** @returns whether there is news */
+  /** @returns whether there are pending changes */
   take(event: StoreEvent, { stores }: ClusterState): boolean {
     const { store } = event;
     if (event.kind === "StoreRemoved") this.#gone(store, null, stores);
@@ -42,14 +43,14 @@ export class ServicesHealth {
     return this.#news.length > 0;
   }
 
-  /** Since the last call. */
+  /** Returns and clears the pending changes. */
   news(): readonly Change[] {
     const news = this.#news;
     this.#news = [];
     return news;
   }
 
-  /** @param heir under whose name the same instances are from now on */
+  /** @param successor the store that now holds the same instances, if any */
   #gone(store: StoreName, heir: StoreName | null, { all }: Stores): void {
     const known = all.get(storeIdOf(store));
     const start = `${storeIdOf(store)}/`;

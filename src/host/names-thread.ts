@@ -1,5 +1,4 @@
-// The thread in which a master answers for names: questions come in masses and must not keep it from deciding. It is started by
-// names.ts, with its settings as data.
+// The master's DNS thread, which keeps high query rates off the main thread. dns.ts starts it.
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../kernel/assert.ts";
 import type { Change } from "../names/changes.ts";
@@ -7,7 +6,7 @@ import { startNamesServer } from "../names/server.ts";
 import type { NamesThreadData, ThreadOpening } from "./names.ts";
 import { createTracer } from "./pino-tracer.ts";
 
-assert(parentPort !== null, "this file is for a worker thread");
+assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
 const { settings, logging } = workerData as NamesThreadData;
 const tracer = await createTracer(logging);

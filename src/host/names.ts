@@ -1,4 +1,4 @@
-// A master's DNS server: its thread, and what that is told of the cluster. The master goes on without it whatever happens there.
+// Starts a master's DNS thread and feeds it the cluster state. A failure of that thread does not affect the master.
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import { Worker } from "node:worker_threads";
@@ -12,7 +12,7 @@ import { startNamesFeed } from "./names-feed.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
 import { parseAddress } from "./tcp-network.ts";
 
-/** Data only: it is copied into the thread. */
+/** Plain data, because it is cloned into the thread. */
 export interface NamesThreadData {
   readonly settings: NamesSettings;
   readonly logging: LoggingOptions;
@@ -26,11 +26,14 @@ export interface ThreadOpening {
 export type NamesConfig = Omit<NamesSettings, "hosts" | "version" | "allowedHosts">;
 
 const THREAD = new URL("./names-thread.ts", import.meta.url);
-/** A master that starts has other things to do first; meanwhile the others answer. Milliseconds. */
+/**
+ * DNS starts late, so that it does not slow down the master's startup. The other masters respond meanwhile.
+ * Milliseconds.
+ */
 const START_MS = 2_000;
-/** A thread that ended by itself is started again after so long. Milliseconds. */
+/** The delay before a crashed thread is restarted. Milliseconds. */
 const RESTART_MS = 5_000;
-/** Devices of agents' own bridges begin so: there the agent answers. */
+/** The name prefix of the agents' bridge interfaces, on which the agent serves DNS. */
 const AGENTS_BRIDGES = "tepui-";
 
 export interface RunningNames {
@@ -58,7 +61,7 @@ export function startNames(data: NamesThreadData, master: Master, tracer: Tracer
   };
 }
 
-/** @returns ends it */
+/** @returns a function that stops the thread */
 function startThread(
   data: NamesThreadData,
   master: Master,
@@ -77,7 +80,7 @@ function startThread(
   worker.once("message", ({ dns }: ThreadOpening) => {
     worker.on("message", () => taken());
     endFeed = startNamesFeed(master, tell).stop;
-    if (dns.length > 0) tracer.info("names answered", { dns: dns.map(addressText).join(" ") });
+    if (dns.length > 0) tracer.info("dns server started", { dns: dns.map(addressText).join(" ") });
   });
   let reason = "";
   worker.once("error", (error) => {
@@ -94,8 +97,8 @@ function startThread(
 }
 
 /**
- * Each address by itself where a server is to listen on all: one socket for all of them would collide with the resolver that
- * many machines have on an address of their loopback, and answer from another address than it was asked at.
+ * Expands a wildcard address to the individual addresses. A wildcard socket would conflict with the stub resolver that
+ * many machines run on loopback, and could respond from a different address than the one that was queried.
  */
 export async function addressesToListenOn(host: string): Promise<readonly string[]> {
   if (host !== "0.0.0.0" && host !== "::")
@@ -108,8 +111,8 @@ export async function addressesToListenOn(host: string): Promise<readonly string
 }
 
 /**
- * As agents are told. Masters on machines of their own have the same port; those that share one cannot, and only the own one is
- * known then.
+ * The DNS servers that are advertised to agents. It assumes that masters on other machines use the same port. Of
+ * several masters on one machine, only this one is listed.
  */
 export function namesContact({ domain, port }: NamesConfig, master: Master, ownHost: string): NamesContact {
   const hosts = master

@@ -1,18 +1,18 @@
-// Makes the log in a folder that of a new group of masters: an entry in a higher term says who belongs to it.
+// Turns an existing log into the log of a new Raft group, by appending a membership entry in a higher term.
 import { asIndex, asTerm, type GroupId, type LogIndex, type Term } from "../kernel/ids.ts";
 import { openLog } from "../log/index.ts";
 import { encodeMembershipEntry, type Membership } from "../raft/index.ts";
 import { createNodeDisk } from "./node-disk.ts";
 
 export interface NewGroup {
-  /** Of the entry that begins the new cluster. */
+  /** The index of the new cluster's first entry. */
   readonly index: LogIndex;
   readonly term: Term;
 }
 
 /**
- * The same log, members and group give the same entry on every machine, so that all of them begin with equal logs.
- * @param folder that the log's folder is in
+ * Deterministic, so that all members start with identical logs.
+ * @param dir the parent of the log directory
  * @throws LogDamage or LogFailure
  */
 export async function beginGroup(

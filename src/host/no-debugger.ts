@@ -1,16 +1,16 @@
-// SIGUSR1 makes Node open its debugger, to everybody on the machine. `--disable-sigusr1` in front of the program forbids
-// that (bin/tepui.mjs); this is also for agents, which have to hear the signal, and for a Node that does not know the flag.
+// SIGUSR1 makes Node open its debugger to every user on the machine. bin/tepui.mjs prevents that with
+// `--disable-sigusr1`. This file covers agents, which must receive the signal, and Node versions without that flag.
 import inspector from "node:inspector";
 
 const ignored = (): void => undefined;
 
 /**
- * @param heeded the signal means something to this process: until it listens, the signal ends it, as it does other
- * programs. To others it means nothing.
+ * @param handlesSignal the process uses SIGUSR1. Until it installs its handler, the signal terminates it, which is the
+ * POSIX default. Other processes ignore the signal.
  */
 export function refuseDebugger(heeded: boolean): void {
   process.on("SIGUSR1", ignored);
-  // With the last listener gone the system's own answer to the signal is back, not Node's.
+  // Removing the last listener restores the operating system's default action, not Node's.
   if (heeded) process.off("SIGUSR1", ignored);
   if (
     [...process.execArgv, process.env.NODE_OPTIONS ?? ""].some((flag) =>
@@ -22,7 +22,7 @@ export function refuseDebugger(heeded: boolean): void {
   setImmediate(obeyEarlySignal);
 }
 
-/** One that came before all of our code has opened the debugger. */
+/** A signal that arrived before our code ran has opened the debugger. Close it and raise the signal again. */
 function obeyEarlySignal(): void {
   if (inspector.url() === undefined) return;
   inspector.close();

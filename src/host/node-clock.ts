@@ -1,9 +1,9 @@
-// The machine's clock behind the Clock port.
+// Implements the Clock port with the system clock.
 import { performance } from "node:perf_hooks";
 import { asMillis } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
 
-/** Timers longer than this would fire at once in Node; nothing here waits for so long. Milliseconds. */
+/** Node fires longer timers immediately. No caller needs a longer delay. Milliseconds. */
 const DELAY_MS_MAX = 2_147_483_647;
 
 export const nodeClock: Clock = {

@@ -1,4 +1,4 @@
-// The real disk: a folder of this machine's file system, by Node's fs/promises. `sync` is fdatasync.
+// Implements the Disk port on a directory, with fs/promises. `sync` is fdatasync.
 
 import { constants, write } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
@@ -7,10 +7,10 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 
-/** What is kept may hold secrets that tasks brought with them. */
+/** Not world-readable, because the files may contain task secrets. */
 const FILE_MODE = 0o640;
 
-/** @param root the folder; made if it is not there. Paths cannot lead out of it. */
+/** @param root created if necessary. Paths cannot escape it. */
 export function createNodeDisk(root: string): Disk {
   const top = resolve(root);
   return {
@@ -24,7 +24,7 @@ export function createNodeDisk(root: string): Disk {
   };
 }
 
-/** For tools: opens files for reading only, and only those that are there. */
+/** For tools: opens only existing files, and only for reading. */
 export function createReadOnlyNodeDisk(root: string): Disk {
   const top = resolve(root);
   const openFile = async (path: string): Promise<DiskFile> => nodeFile(path, await open(path, "r"));
@@ -50,7 +50,7 @@ function nodeFile(path: string, handle: FileHandle): DiskFile {
   };
 }
 
-/** "a+" would append whatever the offset, "r+" would not create, "w+" would empty. */
+/** "a+" ignores write offsets, "r+" does not create the file, and "w+" truncates it. */
 async function openOrCreate(path: string): Promise<FileHandle> {
   try {
     return await open(path, "r+");
@@ -71,7 +71,7 @@ async function readFully(handle: FileHandle, offset: number, length: number): Pr
   return bytes.subarray(0, filled);
 }
 
-/** A single call may write less than it was given. */
+/** Loops, because a write may be partial. */
 async function writeFully(handle: FileHandle, offset: number, bytes: Uint8Array): Promise<void> {
   let written = 0;
   while (written < bytes.length) {
@@ -80,7 +80,7 @@ async function writeFully(handle: FileHandle, offset: number, bytes: Uint8Array)
   }
 }
 
-/** By callbacks: the writes on which every commit waits are spared the cost of FileHandle's promises. */
+/** Uses the callback API, because every commit waits for this write and FileHandle's promises are slower. */
 function writeAt(descriptor: number, offset: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     const from = (written: number): void =>
@@ -128,7 +128,7 @@ function isMissing(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENOENT";
 }
 
-/** Node's Buffer is a Uint8Array whose `slice` does not copy: hand out one without that trap. */
+/** Returns a plain Uint8Array, because Buffer's `slice` does not copy. */
 function plain(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }
@@ -136,6 +136,6 @@ function plain(buffer: Buffer): Uint8Array {
 function within(top: string, path: string): string {
   const full = join(top, path);
   const inside = relative(top, full);
-  assert(inside !== ".." && !inside.startsWith(`..${sep}`), "a path leads out of the disk", { path });
+  assert(inside !== ".." && !inside.startsWith(`..${sep}`), "the path escapes the disk's root directory", { path });
   return full;
 }

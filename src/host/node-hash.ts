@@ -1,4 +1,4 @@
-// SHA-256 by Node's OpenSSL, for the core's port.
+// Implements the Hash port with Node's SHA-256.
 import { createHash } from "node:crypto";
 import type { Hash } from "../kernel/ports.ts";
 

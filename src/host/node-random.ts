@@ -1,4 +1,4 @@
-// The operating system's randomness behind the Random port: election timeouts, ids of streams and of a new cluster.
+// Implements the Random port with the operating system's randomness, for election timeouts, stream ids and cluster ids.
 import { randomFillSync } from "node:crypto";
 import type { Random } from "../kernel/ports.ts";
 

@@ -1,31 +1,30 @@
-// Whether strangers may do as they like with what runs here, and what keeps them from it.
+// Warns if a master or agent accepts unauthenticated requests from the network.
 import { isIP } from "node:net";
 import type { Tracer } from "../kernel/ports.ts";
 
 export interface Openness {
   readonly what: "master" | "agent";
-  /** Where it listens. */
   readonly listenHost: string;
-  /** Of whom it is asked who they are. */
+  /** Which kinds of client must authenticate. */
   readonly asks: Readonly<Record<string, boolean>>;
-  /** The flag that ends it. */
+  /** The flag that enables authentication. */
   readonly closing: string;
 }
 
-/** Null where everybody has to say who they are, or nobody but this machine comes. */
+/** Returns null if all clients must authenticate or the server listens only on loopback. */
 export function opennessOf({ what, listenHost, asks, closing }: Openness): string | null {
   const open = Object.keys(asks).filter((whom) => asks[whom] === false);
   if (open.length === 0 || isLoopback(listenHost)) return null;
   const all = open.length === Object.keys(asks).length;
   return (
-    `this ${what} is open: whoever reaches it may ${all ? "do everything" : `call it without a name (${open.join(", ")})`}. ` +
-    `Start it with ${closing} FILE to close it (tepui ${what} --help)`
+    `this ${what} is not secured: anyone who can reach it may ${all ? "do everything" : `call it without authentication (${open.join(", ")})`}. ` +
+    `Start it with ${closing} FILE to enable authentication (tepui ${what} --help)`
   );
 }
 
 export function warnIfOpen(openness: Openness, tracer: Tracer): void {
   const reason = opennessOf(openness);
-  if (reason !== null) tracer.warn("open to everybody", { reason });
+  if (reason !== null) tracer.warn("unauthenticated access is allowed", { reason });
 }
 
 function isLoopback(host: string): boolean {

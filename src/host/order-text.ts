@@ -1,10 +1,10 @@
-// What operators have asked for, as one line each.
+// Formats operator actions from the audit log, one line each.
 
 export interface ShownOrder {
   /** Wall time, ms. */
   readonly at: number;
   readonly by: string;
-  /** Of the event. */
+  /** The event kind. */
   readonly kind: string;
   readonly action?: string;
   readonly via?: string;
@@ -12,18 +12,18 @@ export interface ShownOrder {
 }
 
 const DEEDS: Readonly<Record<string, string>> = {
-  FrameworkRemoved: "ended framework",
+  FrameworkRemoved: "tore down framework",
   AgentDeactivated: "deactivated agent",
   AgentReactivated: "reactivated agent",
-  AgentDrainStarted: "drains agent",
+  AgentDrainStarted: "started draining agent",
   AgentRemoved: "removed agent",
   AgentResourcesConverted: "changed reservations or volumes on agent",
-  MaintenanceScheduled: "planned maintenance of",
-  MaintenanceStarted: "began maintenance of",
-  MaintenanceStopped: "ended maintenance of",
+  MaintenanceScheduled: "scheduled maintenance of",
+  MaintenanceStarted: "started maintenance of",
+  MaintenanceStopped: "stopped maintenance of",
   WeightsUpdated: "set the weight of",
   QuotasUpdated: "set the quota of",
-  TokenCreated: "made token",
+  TokenCreated: "created token",
   TokenRevoked: "revoked token",
   CertificateRevoked: "revoked certificate",
   AgentReleased: "released the id of agent",

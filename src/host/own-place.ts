@@ -1,8 +1,8 @@
-// The machine that this process runs on, as Linux names it: to know a work folder that comes from another one.
+// Reads this machine's id and boot id, to detect a work directory that comes from another machine.
 import { readFile } from "node:fs/promises";
 import type { PlaceRecord } from "../agents/records.ts";
 
-/** See machine-id(5); the second is older systems' place. */
+/** See machine-id(5). Older systems use the second path. */
 const MACHINE_ID_FILES = ["/etc/machine-id", "/var/lib/dbus/machine-id"];
 
 export async function ownPlace(): Promise<PlaceRecord> {

@@ -1,13 +1,14 @@
-// The file by which a process shows who it is: Mesos' `--credential`, as `principal secret` or as JSON, or a token alone.
+// Parses the file of Mesos' `--credential` flag, with which a process authenticates: `principal secret`, the same as
+// JSON, or a token.
 import type { Proof } from "../contract/authorization.ts";
 import { parseLenientJson } from "./lenient-json.ts";
 import { linesOf } from "./text-files.ts";
 
-/** @throws Error that repeats nothing of it */
+/** @throws Error that does not quote the content */
 export async function readOwnProof(text: string): Promise<Proof> {
   const proof = /^\s*[{[]/.test(text) ? await proofInJson(text) : proofInWords(text);
   if (proof !== null) return proof;
-  throw new Error("a credential is a principal and its secret on one line, the same as JSON, or a token");
+  throw new Error("a credential must be a principal and its secret (on one line or as JSON), or a token");
 }
 
 function proofInWords(text: string): Proof | null {

@@ -1,17 +1,17 @@
-// Log lines by pino: JSON, one a line; readable on a terminal. The event's name is the message, its facts are fields.
+// Implements the Logger port with pino: one JSON object per line, or pretty-printed on a terminal.
 import { type DestinationStream, type Logger, pino } from "pino";
 import type { Tracer } from "../kernel/ports.ts";
 import type { LogLevel } from "./log-levels.ts";
 
 export interface LoggingOptions {
   readonly level: LogLevel;
-  /** What every line names: `master m1`, `agent a1`. */
+  /** Included in every line: `master m1`, `agent a1`. */
   readonly name: string;
-  /** Lines for people instead of JSON. */
+  /** Human-readable lines instead of JSON. */
   readonly pretty: boolean;
 }
 
-/** A log whose least level can be changed while it is written. */
+/** A logger whose level can be changed at run time. */
 export interface LogTracer extends Tracer {
   setLevel(level: LogLevel): void;
 }

@@ -1,11 +1,11 @@
-// JSON of what state and events hold: bytes as base64, long integers as text, Maps as lists of pairs, a TaskInfo or a
-// status that is carried in its encoded form as the message that it is, secrets without their values.
+// Renders state and events as JSON: bytes as base64, bigints as strings, Maps as lists of pairs, encoded TaskInfos and
+// statuses decoded, and secrets redacted.
 import { readTaskInfo } from "../contract/encoded.ts";
 import { isOpenSecret } from "../contract/without-secrets.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";
 import { readableStatus } from "./readable-statuses.ts";
 
-/** The replacer for JSON.stringify. A Buffer has turned itself into an object before it gets here. */
+/** A replacer for JSON.stringify. It reads the original value, because Buffer's `toJSON` has already run. */
 export function plainJson(this: unknown, key: string, value: unknown): unknown {
   const original: unknown = typeof this === "object" && this !== null ? Reflect.get(this, key) : value;
   if (key === "value" && isOpenSecret(this)) return { data: "" };
@@ -15,7 +15,7 @@ export function plainJson(this: unknown, key: string, value: unknown): unknown {
   return typeof value === "bigint" ? value.toString() : readableStatus(value);
 }
 
-/** As base64 if it cannot be read: a status that could has become a message before. */
+/** Falls back to base64. A decodable status has already been replaced by `readableStatus`. */
 function messageIn(wire: EncodedMessage, holder: unknown): unknown {
   const fields = typeof holder === "object" && holder !== null ? holder : {};
   const role: unknown = Reflect.get(fields, "role");

@@ -1,5 +1,5 @@
-// Chooses what `tepui up` runs its tasks with, and makes it ready: containerd where it is installed (the machine's own
-// daemon if one answers, else one of ours), with a small image made here; plain processes elsewhere.
+// Chooses and prepares the container runtime for `tepui up`. If containerd is installed, it uses the running daemon or
+// starts one, and builds a small image. Otherwise tasks run as plain processes.
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
 import { DEFAULT_CONTAINERD_ADDRESS } from "../agents/runtimes/containerd/address.ts";
@@ -11,14 +11,14 @@ import { nodeClock } from "./node-clock.ts";
 
 export interface PreparedRuntime {
   readonly agentFlags: readonly string[];
-  /** Image for tasks of examples: the path of an OCI archive; null for plain processes. */
+  /** The OCI archive for example tasks; null for plain processes. */
   readonly image: string | null;
   readonly description: string;
-  /** Stops what was started for it. */
+  /** Stops the containerd daemon, if one was started. */
   close(): Promise<void>;
 }
 
-/** The programs that are needed, and their Debian packages. */
+/** The required programs and their Debian packages. */
 const CONTAINERD_PACKAGES: Readonly<Record<string, string>> = {
   containerd: "containerd",
   runc: "runc",
@@ -32,7 +32,7 @@ const processes: PreparedRuntime = {
   close: () => Promise.resolve(),
 };
 
-/** @throws Error that says what to install, where containerd is asked for and cannot be had */
+/** @throws Error with installation instructions if containerd is requested but missing */
 export async function chooseRuntime(
   wanted: "auto" | "containerd" | "process",
   dataDirectory: string,
@@ -57,7 +57,7 @@ async function prepareContainerd(dataDirectory: string): Promise<PreparedRuntime
   return {
     agentFlags: ["--runtime", "containerd", "--containerd-address", address],
     image,
-    description: `containers of containerd at ${address}`,
+    description: `containerd at ${address}`,
     close: async () => own?.stop(),
   };
 }

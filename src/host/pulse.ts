@@ -1,20 +1,20 @@
-// A timer that notices how late it is, for a busy thread is late with everything, and that the wall clock was set meanwhile.
+// Measures event-loop lag with a periodic timer, and detects jumps of the wall clock.
 import { Durations, type Measured } from "../kernel/durations.ts";
 
-/** Between two beats. Milliseconds. */
+/** The sampling interval. Milliseconds. */
 const BEAT_MS = 100;
-/** What the wall clock may go ahead or behind between two beats without having been set. Milliseconds. */
+/** The smallest drift between two samples that counts as a jump. Milliseconds. */
 const JUMP_MS_MIN = 1_000;
 
 export interface Pulse {
-  /** How late the timers of this thread are. */
+  /** A histogram of this thread's event-loop lag. */
   lag(): Measured;
-  /** How often the wall clock was set by a second or more. */
+  /** How often the wall clock jumped by a second or more. */
   clockJumps(): number;
   stop(): void;
 }
 
-/** Keeps no process alive. */
+/** The timer does not keep the process alive. */
 export function startPulse(): Pulse {
   const late = new Durations();
   let jumps = 0;

@@ -1,5 +1,5 @@
-// How a master reaches the others: TLS if it has a certificate; else plain TCP, on this machine only unless the operator
-// says that nobody else can reach the port.
+// Chooses the Raft transport: TLS if there is a certificate, otherwise plain TCP. Plain TCP is limited to loopback
+// unless the operator allows it.
 import { addressText } from "../kernel/address.ts";
 import type { Network, Tracer } from "../kernel/ports.ts";
 import { isLoopback } from "./host-ip.ts";
@@ -10,12 +10,11 @@ import { createTlsNetwork } from "./tls/network.ts";
 
 export interface RaftNetworkConfig {
   readonly self: string;
-  /** Where the others dial this member. */
+  /** The address that the other members dial. */
   readonly raftAddress: string;
-  /** Where it is to listen. */
   readonly listenHost: string;
   readonly tls: Partial<TlsPaths>;
-  /** Plain TCP is wanted beyond this machine. */
+  /** Allow plain TCP on non-loopback addresses. */
   readonly insecure: boolean;
   readonly tracer: Tracer;
 }
@@ -25,23 +24,23 @@ export interface RaftNetwork {
   readonly listenAddress: string;
 }
 
-/** @throws Error that says what to do */
+/** @throws Error if the settings conflict or would expose the port without authentication */
 export async function raftNetwork(config: RaftNetworkConfig): Promise<RaftNetwork> {
   const { host, port } = parseAddress(config.raftAddress);
   const listenAddress = addressText({ host: config.listenHost, port });
   const paths = wholePaths(config.tls, "raft");
   if (paths !== null) {
     if (config.insecure)
-      throw new Error("--insecure-raft and certificates exclude each other: leave one out");
+      throw new Error("--insecure-raft and Raft certificates are mutually exclusive: remove one of them");
     const files = await watchTlsFiles(() => readTlsFiles(paths, config.self, Date.now()), config.tracer);
     return { network: createTlsNetwork(files, config.tracer), listenAddress };
   }
   if (config.insecure) return { network: tcpNetwork, listenAddress };
-  // The API may be open to the network while a cluster of one keeps its Raft port to itself.
+  // A single-master cluster may expose its API and still keep its Raft port on loopback.
   if (isLoopback(host)) return { network: tcpNetwork, listenAddress: addressText({ host, port }) };
   throw new Error(
-    `the Raft address ${config.raftAddress} can be reached from other machines, and without certificates whoever ` +
-      "reaches it could pass for a member: give --raft-cert, --raft-key and --raft-ca, or --insecure-raft if nobody " +
-      "else can reach that port",
+    `the Raft address ${config.raftAddress} is reachable from other machines, and without certificates any client ` +
+      "could impersonate a member: give --raft-cert, --raft-key and --raft-ca, or --insecure-raft if the " +
+      "network is trusted",
   );
 }

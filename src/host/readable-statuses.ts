@@ -1,15 +1,15 @@
-// Statuses that agents reported are encoded in events and in the state. People and scripts want their fields.
+// Decodes the task statuses in events and in the state, for display.
 import { decodeStatus } from "../contract/encoded-status.ts";
 import type { Event } from "../state/events.ts";
 
-/** The event with the fields of its status. */
+/** Returns the event with its status decoded. */
 export function readableEvent(event: Event): Event {
   return event.kind === "TaskStatusUpdated"
     ? { ...event, status: readableStatus(event.status) as typeof event.status }
     : event;
 }
 
-/** A status of the state with its fields if it is an encoded one; anything else as it is. */
+/** Decodes an encoded status. Returns any other value unchanged. */
 export function readableStatus(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   const bytes = encodedIn(value);
@@ -19,7 +19,7 @@ export function readableStatus(value: unknown): unknown {
   return decoded.ok ? { ...status, wire: decoded.value } : value;
 }
 
-/** Null if it is no encoded status; a task has an encoded message too, but no uuid. */
+/** Returns null unless the value is an encoded status. A task also has an encoded `wire`, but no uuid. */
 function encodedIn(value: object): Uint8Array | null {
   if (!("wire" in value)) return null;
   const { wire } = value;

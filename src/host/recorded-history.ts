@@ -1,5 +1,5 @@
-// The history of a log that no master has to run for: of a data directory, or of a file that `tepui log export` or the
-// debugger wrote. What was read once is kept in a folder of the user's, so that the next question about a long log finds it.
+// Queries the history of a log without a running master: a data directory, or a file from `tepui log export` or the
+// debugger. The parsed history is cached in the user's cache directory, which speeds up later queries on a long log.
 import { createHash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, realpath, rm, stat, utimes } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
@@ -25,30 +25,33 @@ import { readOnto } from "./shelved-log.ts";
 
 export interface RecordedHistory {
   readonly past: Past;
-  /** Where the log itself is, for what the history does not have. */
+  /** The directory of the log itself, for data that the history lacks. */
   readonly dataDirectory: string;
-  /** Of the last entry by that wall time, in milliseconds since the epoch; that of `past.first` if there was none. */
+  /**
+   * Returns the index of the last entry at or before the wall time (ms since the epoch), or `past.first` if there is
+   * none.
+   */
   indexAt(ms: number): Promise<number>;
-  /** As a master answers below `/tepui/v1/history`. */
+  /** Runs a query, like a master's `/tepui/v1/history`. */
   ask(question: Question): Promise<Answer>;
   close(): Promise<void>;
 }
 
 export interface RecordedOptions {
-  /** Lets others work for a moment; rejects when somebody has had enough. */
+  /** Yields to the event loop. Rejects if the operation was canceled. */
   readonly pause: () => Promise<void>;
-  /** Told now and then how far the log has been read. */
+  /** Called periodically with the index that has been read. */
   readonly onProgress: (index: number) => void;
 }
 
 const DAY_MS = 86_400_000;
-/** What nobody has asked about for so long is read again. */
+/** A cache that has been unused for this long is deleted. */
 const KEPT_MS = 7 * DAY_MS;
 
-/** @throws Error if it is neither a master's data directory nor an exported log; LogDamage if that is not whole */
+/** @throws Error if the source is neither a master's data directory nor an exported log; LogDamage if it is corrupt */
 export async function openRecorded(source: string, options: RecordedOptions): Promise<RecordedHistory> {
   const found = await stat(source).catch(() => null);
-  if (found === null) throw new Error(`there is no ${source}`);
+  if (found === null) throw new Error(`no such file or directory: ${source}`);
   const place = await realpath(source);
   const version = found.isFile() ? [found.size, found.mtimeMs] : [];
   const room = await roomFor(JSON.stringify([place, ...version]));
@@ -84,7 +87,7 @@ interface Room {
   leave(): Promise<void>;
 }
 
-/** One process at a time has it; another one gets a folder that goes when it ends. */
+/** Locks the cache directory. Falls back to a temporary directory if it is in use or not writable. */
 async function roomFor(name: string): Promise<Room> {
   const all = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "tepui", "debug");
   const folder = join(all, createHash("sha256").update(name).digest("hex").slice(0, 32));
@@ -101,7 +104,7 @@ async function roomFor(name: string): Promise<Room> {
   }
 }
 
-/** The user has no folder that can be written to. */
+/** Whether the error means that the directory is not writable. */
 function isRefused(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : "";
   return ["EACCES", "EPERM", "EROFS", "ENOTDIR"].includes(String(code));
@@ -119,9 +122,9 @@ async function removeOld(all: string): Promise<void> {
 async function unpacked(file: string, dataDirectory: string): Promise<string> {
   const isThere = await stat(join(dataDirectory, LOG_FOLDER)).catch(() => null);
   if (isThere !== null) return dataDirectory;
-  // Whoever was ended in the middle has left a part of it.
+  // An interrupted import may have left partial files.
   await rm(dataDirectory, { recursive: true, force: true });
-  // Nobody votes with what is only read, so that of a running master will do.
+  // An export of a running master is fine, because this copy never votes.
   await importLog(file, dataDirectory, undefined, async () => undefined);
   return dataDirectory;
 }
@@ -131,7 +134,7 @@ function pastOf(historian: Historian, pause: () => Promise<void>): Past {
   const last = historian.now().index;
   const part = async (index: number): Promise<Part> => {
     const found = await historian.stretchWith(index);
-    if (found === null) throw new Error(`entry ${index} is not kept any more`);
+    if (found === null) throw new Error(`entry ${index} is no longer retained`);
     const { stretch } = found;
     return {
       first: found.first,
@@ -149,7 +152,7 @@ function pastOf(historian: Historian, pause: () => Promise<void>): Past {
     async look(index, read) {
       if (index <= first && first < last) return read((await part(first + 1)).start());
       const found = await historian.look({ kind: "index", index }, ({ state }) => ({ value: read(state) }));
-      if (found === null) throw new Error(`the state after entry ${index} is not kept any more`);
+      if (found === null) throw new Error(`the state after entry ${index} is no longer retained`);
       return found.value;
     },
   };

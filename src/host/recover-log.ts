@@ -1,5 +1,6 @@
-// A new cluster out of one surviving log (`tepui recover`): first what is there and what may be lost, then an entry in
-// a higher term that makes this member the only voter. The log's folder is copied before it is written to.
+// Creates a new cluster from one surviving log (`tepui recover`). It first reports what the log contains and what may
+// be lost, then appends an entry in a higher term that makes this member the only voter. The log directory is backed up
+// first.
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term } from "../kernel/ids.ts";
@@ -19,7 +20,7 @@ import {
 } from "./log-folder.ts";
 import { beginGroup } from "./new-group.ts";
 
-/** What a surviving data directory holds. */
+/** A summary of a surviving data directory. */
 export interface Survivor {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
@@ -27,17 +28,20 @@ export interface Survivor {
   readonly committedIndex: LogIndex;
   /** The position of the newest snapshot, then the first entry of each later term. */
   readonly termStarts: readonly LogPoint[];
-  /** The newest membership in log or snapshot; null for a cluster that never changed its founding members. */
+  /** The latest membership in the log or snapshot; null if the cluster still has its initial members. */
   readonly membership: Membership | null;
   readonly frameworks: number;
   readonly agents: number;
-  /** Tasks that have not ended. */
+  /** Non-terminal tasks. */
   readonly tasks: number;
-  /** Damage that was found; what follows it will be cut. */
+  /** The corruption that was found. The log will be truncated there. */
   readonly damage: readonly string[];
 }
 
-/** Changes nothing. @throws Error if there is no log, or its state cannot be rebuilt */
+/**
+ * Read-only.
+ * @throws Error if there is no log, or its state cannot be rebuilt
+ */
 export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
   const {
     snapshotIndex,
@@ -59,7 +63,7 @@ export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
     for (const event of contentOf(record.entry)?.events ?? [])
       if (event.kind === "DigestRecorded") committed = Math.max(committed, event.index);
   }
-  if (last.index === 0) throw new Error(`${dataDirectory} holds no entries: there is nothing to recover`);
+  if (last.index === 0) throw new Error(`${dataDirectory} contains no entries: there is nothing to recover`);
   const state = await stateBefore(dataDirectory, last.index + 1);
   const tasks = [...state.frameworks.values()].flatMap((framework) => [...framework.tasks.values()]);
   return {
@@ -78,9 +82,9 @@ export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
 interface Records {
   readonly snapshotIndex: LogIndex;
   readonly snapshotTerm: Term;
-  /** In front of the newest snapshot. */
+  /** From the header of the newest snapshot. */
   readonly membership: Membership | null;
-  /** As the member noted it; 0 if it never did. */
+  /** The commit index that the member recorded; 0 if none. */
   readonly committed: number;
   readonly damage: readonly string[];
 }
@@ -103,13 +107,13 @@ async function surveyRecords(dataDirectory: string): Promise<Records> {
   const { snapshot, membership, skipped } = await newestGood(dataDirectory, snapshots);
   if (first !== Number.POSITIVE_INFINITY && first > snapshot.index + 1) {
     const why = skipped.length === 0 ? "is missing" : `is damaged (${skipped.join("; ")})`;
-    throw new Error(`the snapshot that leads up to entry ${first} ${why}: opening would drop all entries`);
+    throw new Error(`the snapshot before entry ${first} ${why}: opening the log would drop all entries`);
   }
   const { index: snapshotIndex, term: snapshotTerm } = snapshot;
   return { snapshotIndex, snapshotTerm, membership, committed, damage: [...damage, ...skipped] };
 }
 
-/** As opening will do: the log itself, without the archive, goes on from there. */
+/** Picks the snapshot that opening the log would use: the newest intact one outside the archive. */
 async function newestGood(dataDirectory: string, snapshots: LogPoint[]) {
   const skipped: string[] = [];
   for (const snapshot of snapshots.sort((a, b) => b.index - a.index || b.term - a.term)) {
@@ -135,12 +139,12 @@ async function membershipIn(dataDirectory: string, snapshot: LogPoint): Promise<
 }
 
 export interface Recovered {
-  /** Of the entry that begins the new cluster. */
+  /** The index of the new cluster's first entry. */
   readonly index: LogIndex;
   readonly term: Term;
-  /** Of the new group: members of the old one and this one refuse each other. */
+  /** The new group's id. Members of the old and the new group reject each other. */
   readonly groupId: GroupId;
-  /** The folder as it was. */
+  /** The path of the log directory's backup. */
   readonly backup: string;
 }
 
@@ -157,7 +161,7 @@ export async function recoverAlone(
   return { ...(await beginGroup(dataDirectory, LOG_FOLDER, members, groupId)), groupId, backup };
 }
 
-/** The log's folder under another name. */
+/** Copies the log directory and returns the copy's path. */
 async function backUp(dataDirectory: string): Promise<string> {
   const from = join(dataDirectory, LOG_FOLDER);
   const to = `${from}.before-recover-${new Date().toISOString().replaceAll(":", "-")}`;

@@ -1,6 +1,6 @@
-// Copies committed events to a Redis stream, for dashboards and alerts that must not load the masters. The leader pulls
-// from its own log; an event's stream id is `<log index>-<position in the entry>`, so a new leader goes on after the
-// newest id in Redis and nothing is written twice. Redis may be away: the log waits, the masters do not.
+// Exports committed events to a Redis stream, for dashboards and alerts that must not load the masters. The leader
+// reads its own log. An event's stream id is `<log index>-<position in the entry>`, so a new leader resumes after the
+// newest id in Redis without duplicates. If Redis is down, the export falls behind and the masters are unaffected.
 import { Redis } from "ioredis";
 import { describeEvent, shownEvent } from "../debugger/index.ts";
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
@@ -10,15 +10,15 @@ import type { Master } from "../master/types.ts";
 import { plainJson } from "./plain-json.ts";
 import { readableEvent } from "./readable-statuses.ts";
 
-/** Events kept in the stream; Redis trims near this. */
+/** The approximate maximum length of the stream. */
 export const STREAM_EVENTS_MAX = 1_000_000;
-/** Events after which a round trip to Redis takes no further entry. */
+/** A batch takes no further entries once it has this many events. */
 const EVENTS_PER_ROUND = 1_000;
-/** How long to wait when there is nothing new, or Redis or leadership is away. Milliseconds. */
+/** The delay when there are no new events, Redis is down, or this master is not the leader. Milliseconds. */
 const POLL_MS = 200;
 
 export interface RedisExport {
-  /** Does not wait for Redis: the next leader continues after the last entry that arrived there. */
+  /** Does not wait for Redis: the next leader resumes after the last exported entry. */
   close(): void;
 }
 
@@ -35,7 +35,7 @@ export function streamKey(clusterName: string): string {
   return `tepui:${clusterName}:events`;
 }
 
-/** Begins at once and goes on until closed; only the leader writes. */
+/** Runs until it is closed. Only the leader writes. */
 export function startRedisExport(options: RedisExportOptions): RedisExport {
   const redis = new Redis(options.url, {
     lazyConnect: true,
@@ -91,10 +91,10 @@ async function lastExported(redis: Redis, key: string): Promise<LogIndex> {
 }
 
 /**
- * All or nothing: half an entry would look exported to the next leader, and a former leader that writes at the same time
- * cannot come in between.
- * @param position the last entry that is in Redis; if the log does not go back to it there is a gap
- * @returns index of the last entry that is now in Redis
+ * Exports one batch in a transaction. So the next leader never sees a partial entry, and a former leader's writes
+ * cannot interleave.
+ * @param position the last entry in Redis; there is a gap if the log no longer reaches back to it
+ * @returns the index of the last entry now in Redis
  */
 async function copy(redis: Redis, options: RedisExportOptions, position: LogIndex): Promise<LogIndex> {
   const key = streamKey(options.clusterName);
@@ -119,7 +119,7 @@ async function copy(redis: Redis, options: RedisExportOptions, position: LogInde
   return last ?? position;
 }
 
-/** An id that is there already was written by this loop before it lost the answer: that is no failure. */
+/** Ignores duplicate ids, which result from retrying after a lost response. */
 function check(results: readonly [Error | null, unknown][] | null): void {
   for (const [error] of results ?? []) {
     if (error !== null && !error.message.includes("equal or smaller than the target stream top item"))

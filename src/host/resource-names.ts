@@ -1,9 +1,9 @@
-// Slips in what an operator writes of an agent's resources: a name that is nearly one that every framework knows would be
-// a resource of its own that nobody asks for, while the whole machine is offered under the right name. Names that are
-// near none (`licenses`) are the operator's own and pass.
+// Detects typos in an agent's resource names. A misspelled standard name would define a custom resource that no
+// framework uses, while the whole machine is offered under the correct name. Names unlike any standard name
+// (`licenses`) are accepted.
 import type { Resource } from "../contract/types.ts";
 
-/** What frameworks and agents know by name, with the form of its value. */
+/** The standard resources, each with its type and an example. */
 const KNOWN: ReadonlyMap<string, { readonly type: Resource["type"]; readonly form: string }> = new Map([
   ["cpus", { type: "SCALAR", form: "cpus:4" }],
   ["mem", { type: "SCALAR", form: "mem:8192 (MB)" }],
@@ -22,19 +22,19 @@ const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
   ["disc", "disk"],
 ]);
 
-/** Shorter words are a letter away from many others. */
+/** Shorter names are within one letter of too many others. */
 const LETTERS_MIN = 4;
 
-/** What is wrong with the name or the kind of value of a resource; null if nothing is. */
+/** Returns an error for a likely typo or a wrong value type, or null. */
 export function slipIn({ name, type }: Pick<Resource, "name" | "type">): string | null {
   const known = KNOWN.get(name);
   if (known !== undefined)
-    return type === known.type ? null : `"${name}" takes another kind of value: ${known.form}`;
+    return type === known.type ? null : `"${name}" has the wrong type of value; expected ${known.form}`;
   const meant = meantBy(name);
-  return meant === null ? null : `"${name}" is no resource that frameworks know; did you mean "${meant}"?`;
+  return meant === null ? null : `"${name}" is not a standard resource; did you mean "${meant}"?`;
 }
 
-/** The known name that this one is a slip of. */
+/** Returns the standard name that was probably intended. */
 function meantBy(name: string): string | null {
   const lower = name.toLowerCase();
   const known = [...KNOWN.keys()].find((each) => isNear(lower, each));
@@ -42,8 +42,8 @@ function meantBy(name: string): string | null {
 }
 
 /**
- * The same but for capitals, a last "s", two neighbours exchanged or, in words long enough to tell, a letter more or less.
- * Not with another letter in the place of one: `tpus` and `npus` are things of their own.
+ * Whether the names are equal or differ by a trailing "s", two swapped adjacent letters or, in longer names, one
+ * inserted or deleted letter. Substitutions do not count, because `tpus` and `npus` are real resources.
  */
 function isNear(name: string, word: string): boolean {
   if (name === word) return true;

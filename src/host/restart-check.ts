@@ -1,5 +1,5 @@
-// Whether an agent that starts anew can go on with the tasks that run on its machine. A slip in a flag must not cost a
-// task: what does not fit is named, and the agent does not start.
+// Checks that a restarted agent can recover the tasks that run on its machine. A wrong flag must not lose a task, so
+// the agent reports the conflict and does not start.
 import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { RunningWork } from "../agents/running-work.ts";
@@ -15,41 +15,44 @@ import { resourcesFromWire } from "../api/convert/resources.ts";
 import type { Resource } from "../contract/types.ts";
 
 export interface RestartSettings {
-  /** As the agent is to advertise them. */
+  /** The resources that the agent will advertise. */
   readonly resources: readonly Resource[];
   readonly port: number;
 }
 
-/** Tasks that a message names. */
+/** How many tasks an error message lists. */
 const NAMED_MAX = 5;
 
-/** What keeps the agent from going on with all of the work, in words for the operator; null if nothing does. */
+/** Returns the reason why the agent cannot recover all running workloads, or null. */
 export async function objectionTo(
   work: readonly RunningWork[],
   settings: RestartSettings,
 ): Promise<string | null> {
   const fault =
     reachFault(work) ?? (await folderFault(work)) ?? portFault(work, settings) ?? roomFault(work, settings);
-  return fault === null ? null : `${fault}. Nothing has been touched: what runs goes on`;
+  return fault === null ? null : `${fault}. Nothing was changed, and the tasks keep running`;
 }
 
 function reachFault(work: readonly RunningWork[]): string | null {
   const away = work.filter(({ isWithinReach }) => !isWithinReach);
   if (away.length === 0) return null;
   return (
-    `${named(away)} runs in a container that this agent cannot reach: start it with the --runtime, ` +
-    "--containerd-address and --containerd-namespace of before, or end the task first"
+    `${named(away)} runs in a container that this agent cannot reach: start the agent with the previous --runtime, ` +
+    "--containerd-address and --containerd-namespace, or kill the task first"
   );
 }
 
-/** Tasks write where they were launched, also how they ended; and if the folder was copied, they are another agent's. */
+/**
+ * Tasks write their output and exit status to their original sandbox. If the directory was copied, they belong to
+ * another agent.
+ */
 async function folderFault(work: readonly RunningWork[]): Promise<string | null> {
   for (const { name, sandbox } of work) {
     const { launched, now } = sandbox;
     if (launched === now || (await isSame(launched, now))) continue;
     return (
-      `the work folder is a copy, or was moved while ${name} was running, which goes on in ${launched}: start the ` +
-      "agent with the --work-dir of before, or a new one with an empty folder"
+      `the work directory is a copy, or was moved while ${name} was running in ${launched}: start the ` +
+      "agent with the previous --work-dir, or start a new agent with an empty directory"
     );
   }
   return null;
@@ -60,12 +63,12 @@ async function isSame(one: string, other: string): Promise<boolean> {
   return a !== null && a === b;
 }
 
-/** Executors look for the agent where it was when they were launched. */
+/** Executors reconnect to the port that the agent had when they were launched. */
 function portFault(work: readonly RunningWork[], { port }: RestartSettings): string | null {
   const lost = work.filter(({ agentEndpoint }) => agentEndpoint?.endsWith(`:${port}`) === false);
   const before = lost[0]?.agentEndpoint?.split(":").at(-1);
   if (before === undefined) return null;
-  return `${named(lost)} looks for the agent at port ${before}: start it with --port ${before}, or end the task first`;
+  return `${named(lost)} expects the agent on port ${before}: start the agent with --port ${before}, or kill the task first`;
 }
 
 function roomFault(work: readonly RunningWork[], settings: RestartSettings): string | null {
@@ -75,16 +78,16 @@ function roomFault(work: readonly RunningWork[], settings: RestartSettings): str
     const needs = ownResources(resources);
     if (isWithin(left, needs)) left = without(left, needs);
     else
-      misfits.push(`${name} needs ${format(needs)} and finds ${format(sameNames(left, needs)) || "nothing"}`);
+      misfits.push(`${name} needs ${format(needs)} but has ${format(sameNames(left, needs)) || "nothing"}`);
   }
   if (misfits.length === 0) return null;
   return (
-    `the agent would have less than what runs on it uses: ${shortened(misfits).join("; ")}. Start it with at least ` +
-    "the --resources of before, or end the task first"
+    `the agent would have fewer resources than its tasks use: ${shortened(misfits).join("; ")}. Start it with at least ` +
+    "the previous --resources, or kill the task first"
   );
 }
 
-/** Of its own kind everywhere, or they cannot be compared. */
+/** Resources of the same name must have the same type to be comparable. */
 function isWithin(all: Resources, some: Resources): boolean {
   return makeResources([...all, ...some]).ok && contains(all, some);
 }
@@ -94,8 +97,8 @@ function sameNames(all: Resources, some: Resources): Resources {
 }
 
 /**
- * As they were before the cluster reserved them and made volumes of them, which the master knows and counts. Shared volumes
- * may be used by many at once, and what is revocable is not the agent's to have.
+ * Strips dynamic reservations and volumes, which the master tracks. Omits shared volumes, which several tasks can use
+ * at once, and revocable resources, which are not part of the agent's total.
  */
 function ownResources(list: readonly Resource[]): Resources {
   const own = list.filter(({ shared, revocable }) => shared === undefined && revocable === undefined);

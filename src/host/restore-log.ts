@@ -1,4 +1,4 @@
-// A new cluster out of an exported log (`tepui restore`): each of its masters makes the same log of the same file.
+// Creates a new cluster from an exported log (`tepui restore`). Every master derives the same log from the same file.
 import { basename, dirname } from "node:path";
 import type { GroupId, MemberId } from "../kernel/ids.ts";
 import { seededRandom } from "../kernel/random.ts";
@@ -12,8 +12,9 @@ export interface Restored extends NewGroup, LogFileSummary {
 }
 
 /**
+ * Leaves nothing behind on failure.
  * @param members all masters of the new cluster
- * @throws LogDamage if the file is not whole; Error if the directory holds anything. Then nothing is left behind.
+ * @throws LogDamage if the file is corrupt; Error if the directory is not empty
  */
 export async function restoreLog(
   file: string,
@@ -34,6 +35,6 @@ export async function restoreLog(
       groupId,
     };
   });
-  if (begun === null) throw new Error("the new cluster was not begun");
+  if (begun === null) throw new Error("the new cluster was not bootstrapped");
   return { ...summary, ...(begun as NewGroup & { readonly groupId: GroupId }) };
 }

@@ -1,4 +1,5 @@
-// One agent as a process: real clock, disk, network and containers under the supervisor, its HTTP side beside it.
+// Runs an agent process: wires the supervisor to the real clock, disk, network and container runtime, and starts the
+// HTTP server.
 import { chmod, mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { join, resolve } from "node:path";
@@ -51,7 +52,7 @@ export interface AgentConfig {
   /** Address to listen on. */
   readonly listenHost: string;
   readonly port: number;
-  /** What tasks, executors and frameworks are told; detected when null. */
+  /** The address advertised to tasks, executors and frameworks; detected if null. */
   readonly ip: string | null;
   readonly hostname: string | null;
   readonly workDirectory: string;
@@ -59,24 +60,24 @@ export interface AgentConfig {
   /** If false, tasks without an image run as the agent's user. */
   readonly switchUser: boolean;
   readonly networks: NetworkSettings;
-  /** Of files that several tasks use: an absolute path, and how much may be in it. In the work folder if left out. */
+  /** The fetcher cache's absolute path and size limit. Defaults to a directory in the work directory. */
   readonly fetcherCache?: { readonly folder: string; readonly bytesMax: number };
   /** Text of `--resources`; detected when null. */
   readonly resources: string | null;
   readonly attributes: readonly Attribute[];
-  /** How often it is looked at what containers take of the disk; null if that does not end them. */
+  /** How often the containers' disk usage is checked; null if disk limits are not enforced. */
   readonly diskWatchMs?: number | null;
-  /** Where the machine stands; null for no domain. */
+  /** The machine's fault domain, if any. */
   readonly domain?: FaultDomain | null;
   readonly tls: ApiTls;
   /** See `--allowed-hosts`. */
   readonly allowedHosts?: readonly AllowedHost[];
-  /** Who may call the agent; everybody if left out. */
+  /** Authentication and authorization; disabled if omitted. */
   readonly access?: AgentAccessConfig;
   readonly tracer: Tracer;
-  /** Where its log lines go, if callers may read them. */
+  /** The log file, if clients may read it. */
   readonly logFile?: string | null;
-  /** The settings by their names, without secrets: everybody may ask for them. */
+  /** The settings by name, without secrets, as served by `/flags`. */
   readonly flags?: Readonly<Record<string, string>>;
   readonly verbosity?: Verbosity;
 }
@@ -88,33 +89,33 @@ export type RuntimeConfig =
       readonly address: string;
       readonly namespace: string;
       readonly snapshotter: string | null;
-      /** Folder of containerd's hosts.toml files. */
+      /** The directory of containerd's hosts.toml files. */
       readonly registryHosts: string;
-      /** Path or text of Docker's config.json; null: where Docker has it. */
+      /** The path or content of Docker's config.json; null for Docker's default path. */
       readonly dockerConfig: string | null;
       readonly isolation?: Isolation;
-      /** Null: images stay until somebody prunes them. */
+      /** Null disables image garbage collection. */
       readonly collection?: ImageCollection | null;
     };
 
 export interface RunningAgent {
-  /** Tasks go on. */
+  /** Tasks keep running. */
   stop(): Promise<void>;
-  /** Kills the tasks and leaves the cluster for good. */
+  /** Kills the tasks and leaves the cluster permanently. */
   shutdown(): Promise<void>;
 }
 
 const EXECUTOR_PATH = /^(\/slave\(1\))?\/api\/v1\/executor(?:[/?]|$)/;
-/** Where a sandbox is seen inside a container with an image. */
+/** Where the sandbox is mounted in a container with an image. */
 const SANDBOX_MOUNT = "/mnt/mesos/sandbox";
 
-/** @throws AgentRefused, FolderInUse, RuntimeFailure if the runtime cannot be used, Error if a port is taken */
+/** @throws AgentRefused, DirInUse, RuntimeFailure if the runtime is unusable, or Error if a port is in use */
 export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const workDirectory = resolve(config.workDirectory);
   const tls = await openApiTls(config.tls, config.tracer, isExecutors);
   const meta = join(workDirectory, "meta");
   await mkdir(meta, { recursive: true });
-  // Tasks are on record there as they came, with their secrets.
+  // The checkpoints contain the tasks' secrets.
   await chmod(meta, 0o700);
   const lock = await lockFolder(workDirectory);
   sayHowLocked(lock, workDirectory, config.tracer);
@@ -261,19 +262,19 @@ function agentOf(
     },
     objection: (work) => objectionTo(work, { resources, port: config.port }),
     onEnd: ({ reason, failed, refused }) => {
-      if (refused === true) config.tracer.error("agent refused by the master", { reason });
-      else config.tracer.info("agent ended", { reason });
+      if (refused === true) config.tracer.error("agent rejected by the master", { reason });
+      else config.tracer.info("agent stopped", { reason });
       process.exit(failed ? EXIT.diskFailed : refused === true ? EXIT.failed : EXIT.done);
     },
   });
 }
 
-/** Executors are programs of Mesos' time, and speak plain HTTP from the same machine. */
+/** Mesos executors use plain HTTP, from the same machine. */
 function isExecutors({ url = "" }: IncomingMessage): boolean {
   return EXECUTOR_PATH.test(url);
 }
 
-/** Names of those that containers may have. */
+/** Returns the names of the GPUs that containers can use. */
 async function findGpus({ runtime, tracer }: AgentConfig): Promise<readonly string[]> {
   if (runtime.kind === "process") return [];
   const { cdiGpus } = await import("../agents/runtimes/containerd/cdi.ts");

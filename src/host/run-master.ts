@@ -1,4 +1,4 @@
-// One master as a process: real clock, disk and network under the loop, the HTTP api beside it.
+// Runs a master process: wires the master to the real clock, disk and network, and starts the HTTP API.
 import { randomUUID } from "node:crypto";
 import { Pacer } from "../access/rates.ts";
 import { expiriesOfCallers } from "../api/expiries.ts";
@@ -57,46 +57,46 @@ import { type Whitelist, watchWhitelist } from "./whitelist.ts";
 
 export interface MasterConfig {
   readonly self: MemberId;
-  /** The founders, this one among them; of a member that joins an existing cluster only its own entry is used. */
+  /** The initial members, including this one. A joining master uses only its own entry. */
   readonly members: readonly MasterMember[];
   readonly joining: boolean;
   readonly clusterName: string;
   readonly dataDirectory: string;
-  /** Address on which the api and Raft listen; their ports are those of the member. */
+  /** The address on which the API and Raft listen. The ports come from this master's member entry. */
   readonly listenHost: string;
-  /** Certificate, key and authority of Raft's connections; none for plain TCP on this machine. */
+  /** The certificate, key and CA for Raft connections; empty for plain TCP on loopback. */
   readonly raftTls: Partial<TlsPaths>;
-  /** Plain TCP also beyond this machine. */
+  /** Allow plain TCP on non-loopback addresses. */
   readonly insecureRaft: boolean;
   readonly apiTls: ApiTls;
-  /** File of the key with which agents' certificates are signed, or null. */
+  /** The file of the CA key that signs agent certificates, or null. */
   readonly signingKey: string | null;
   readonly settings: Settings;
-  /** What is set about offers, but for the whitelist. */
+  /** The offer policy, except for the whitelist. */
   readonly policy: Policy;
   /** A file of hosts, or null: see whitelist.ts. */
   readonly whitelistPath?: string | null;
   readonly snapshotIntervalEntries: number;
-  /** Bounds of the archive of old log segments: bytes (0 keeps none), and milliseconds. */
+  /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
   /** A redis:// URL, or null. */
   readonly exportRedis: string | null;
-  /** How it answers for names; it does not if left out. */
+  /** DNS is disabled if omitted. */
   readonly names?: NamesConfig | null;
   /** See `--allowed-hosts` and `--allow-jsonp`. */
   readonly allowedHosts?: readonly AllowedHost[];
   readonly allowJsonp?: boolean;
-  /** Who may call; everybody if left out. */
+  /** Authentication and authorization; disabled if omitted. */
   readonly access?: MasterAccessConfig;
-  /** Path of the key for secrets in stores; null if there is none. */
+  /** The file of the key that encrypts secrets in stores, or null. */
   readonly storeKey?: string | null;
-  /** Path of the file that the log lines go to; null if there is none. */
+  /** The log file, or null. */
   readonly logFile?: string | null;
-  /** Without it the log says always as much. */
+  /** If omitted, the log level cannot be changed at run time. */
   readonly verbosity?: Verbosity;
   readonly flags: Readonly<Record<string, string>>;
   readonly tracer: Tracer;
-  /** How the thread of Raft and the log writes its lines. */
+  /** The logging options for worker threads. */
   readonly logging: LoggingOptions;
 }
 
@@ -104,7 +104,10 @@ export interface RunningMaster {
   stop(): Promise<void>;
 }
 
-/** @throws FolderInUse, LogDamage, or Error if a port is taken, `self` is no member, or the Raft port would be open to strangers */
+/**
+ * @throws DirInUse, LogDamage, or Error if a port is in use, `self` is not a member, or the Raft port would be exposed
+ * without authentication
+ */
 export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const own = config.members.find(({ id }) => id === config.self);
   if (own === undefined)
@@ -205,7 +208,7 @@ function deciderOf(
   );
 }
 
-/** Another object only when the file of hosts has changed. */
+/** Returns the same object until the whitelist changes. */
 function policySource(flags: Policy, whitelist: Whitelist): () => Policy {
   let policy = { ...flags, whitelist: whitelist.hosts() };
   return () => {
@@ -221,7 +224,7 @@ async function signerOf(
   master: () => Master,
 ): Promise<CertificateSigner | null> {
   if (signingKey === null) return null;
-  if (tls === null) throw new Error("--tls-ca-key goes with --tls-cert, --tls-key and --tls-ca");
+  if (tls === null) throw new Error("--tls-ca-key requires --tls-cert, --tls-key and --tls-ca");
   const hosts = () =>
     master()
       .members()
@@ -241,7 +244,7 @@ interface ApiParts {
   readonly expiries: ExpiryWatch;
 }
 
-/** Those of callers are said by the leader alone. */
+/** Only the leader reports the expiries of client credentials. */
 function expiriesOf({ apiTls, raftTls, tracer }: MasterConfig, master: Master): Promise<ExpiryWatch> {
   const files = { ...certificateFiles(apiTls.paths, "tls"), ...certificateFiles(raftTls, "raft") };
   const ofCallers = () =>
@@ -295,7 +298,7 @@ function apiOf(config: MasterConfig, parts: ApiParts): Api {
   });
 }
 
-/** By what the cluster is known, without what this master is known by. */
+/** Trusts the cluster's CA, without presenting this master's certificate. */
 function trustOf({ files }: OpenTls, master: Master): Trust {
   const isRevoked = (id: string) => master.state().revokedCertificates.has(id);
   return { ca: files.current().ca, checkServerIdentity: refusingRevoked(isRevoked) };
@@ -316,7 +319,7 @@ async function namesOf(config: MasterConfig, master: Master): Promise<RunningNam
   return startNames({ settings, logging }, master, tracer);
 }
 
-/** What failed may have failed in the middle of anything: nothing is closed, the log's recovery is made for that. */
+/** Exits without cleanup, because the failure may have left any state behind. The log's crash recovery handles that. */
 function endProcess({ dataDirectory }: MasterConfig, reason: string, cause: FatalCause): void {
   noteFailure(dataDirectory, cause);
   process.stderr.write(`tepui: this master must stop: ${reason}\n`);

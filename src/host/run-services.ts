@@ -1,4 +1,5 @@
-// The services as a process: real clock, sockets and certificates under what keeps apps and pods running, and its REST API beside it.
+// Runs the services process: wires the services and jobs frameworks to the real clock, network and certificates, and
+// starts their REST API.
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { type Trust, trustFromEnvironment } from "../contract/cluster-request.ts";
@@ -32,11 +33,11 @@ const JOBS_STORE_NAME = "jobs";
 export interface ServicesConfig {
   /** `host:port` of any or all masters. */
   readonly masters: readonly string[];
-  /** What definitions may say, and what is meant where they say nothing. */
+  /** The allowed features and the defaults of service definitions. */
   readonly definitions: DefinitionSettings;
   readonly listenHost: string;
   readonly port: number;
-  /** At which other processes and frameworks' pages find it; worked out from where it listens if left out. */
+  /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
@@ -47,11 +48,11 @@ export interface ServicesConfig {
 export interface RunningServices {
   /** `host:port` of the API. */
   readonly address: string;
-  /** Apps and pods run on. */
+  /** Apps and pods keep running. */
   stop(): Promise<void>;
 }
 
-/** @throws Error that names the port if it is taken */
+/** @throws Error if the port is in use */
 export async function runServices(config: ServicesConfig): Promise<RunningServices> {
   const { masters, tracer, definitions } = config;
   const trust = trustFromEnvironment();
@@ -132,7 +133,7 @@ async function listen(
     return addressText({ host: advertisedHost ?? reachable(listenHost), port: bound.port });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
-    throw new Error(`port ${port} for the services' API is taken; choose another with --port`);
+    throw new Error(`port ${port} for the services API is in use; choose another with --port`);
   }
 }
 
@@ -140,7 +141,7 @@ function reachable(listenHost: string): string {
   return ["0.0.0.0", "::"].includes(listenHost) ? hostname().toLowerCase() : listenHost;
 }
 
-/** Without our own certificate: what is asked for others must not be answered as if we had asked. */
+/** Omits the client certificate, so that proxied requests are not authorized as this process. */
 function authorityOf(trust: Trust | null): Trust {
   return trust?.ca === undefined ? {} : { ca: trust.ca };
 }

@@ -1,17 +1,20 @@
-// Reads a log's folder onto a shelf of stretches, as far as nobody has done so before.
+// Reads a log directory into the history's segment cache, resuming after the cached segments.
 import { anchorOf, Follower, type LoggedEntry, type Shelf, type ShelvedStretch } from "../history/index.ts";
 import type { LogEntry } from "../log/index.ts";
 import { createClusterState } from "../state/snapshot.ts";
 import { entriesFrom, oldestKnownState, stateBefore } from "./log-folder.ts";
 
-/** What else there is to do is not held up for longer. Entries. */
+/** The number of entries between two yields to the event loop. */
 const ENTRIES_AT_ONCE = 200;
 
 export interface Reading {
   readonly dataDirectory: string;
-  /** The last entry that is wanted; that of the log if left out. */
+  /** The last entry to read. Defaults to the end of the log. */
   readonly last?: number;
-  /** Lets others work for a moment; rejects when somebody has had enough. @param index how far it has come */
+  /**
+   * Yields to the event loop. Rejects if the read was canceled.
+   * @param index the last entry read
+   */
   readonly rest: (index: number) => Promise<void>;
 }
 
@@ -20,7 +23,7 @@ interface Begun {
   readonly entries: AsyncIterable<LogEntry>;
 }
 
-/** @returns who has the state at the end; what it went through last is not on the shelf yet */
+/** @returns a follower with the final state; its current segment is not cached yet */
 export async function readOnto(shelf: Shelf, reading: Reading): Promise<Follower> {
   const { dataDirectory, last = Number.POSITIVE_INFINITY, rest } = reading;
   const { follower: begun, entries } = (await resumed(shelf, reading)) ?? (await anew(dataDirectory));
@@ -30,7 +33,7 @@ export async function readOnto(shelf: Shelf, reading: Reading): Promise<Follower
     if (entry.index > last) break;
     if (entry.index <= follower.index) continue;
     if (entry.index > follower.index + 1) {
-      // What is between is damaged: the history begins anew behind it, with the next snapshot.
+      // The entries in between are corrupt, so the history restarts at the next snapshot.
       const { index } = follower;
       await removeAll(
         shelf,
@@ -46,13 +49,15 @@ export async function readOnto(shelf: Shelf, reading: Reading): Promise<Follower
   return follower;
 }
 
-/** What it has gone through since the last time. */
+/** Moves the follower's current segment to the cache. */
 export async function shelve(shelf: Shelf, follower: Follower): Promise<void> {
   const { stretch, marks, ...place } = follower.cut();
   if (stretch.entries.length > 0) await shelf.add(stretch, place, marks);
 }
 
-/** Behind what is on the shelf. If that is not what the log has, as after a recovery, it is removed, and null returned. */
+/**
+ * Resumes after the cached segments. If they do not match the log, as after a recovery, removes them and returns null.
+ */
 async function resumed(shelf: Shelf, { dataDirectory, last }: Reading): Promise<Begun | null> {
   const shelved = [...shelf.list()];
   const newest = shelved.at(-1);
@@ -68,7 +73,7 @@ async function resumed(shelf: Shelf, { dataDirectory, last }: Reading): Promise<
   return null;
 }
 
-/** The newest entry of a stretch, and who goes on behind it; null if it cannot be read. */
+/** Returns a segment's last entry and a follower positioned after it, or null if the segment is unreadable. */
 async function endOf(
   shelf: Shelf,
   place: ShelvedStretch,
@@ -94,7 +99,7 @@ async function anew(dataDirectory: string): Promise<Begun> {
   return { follower, entries: entriesFrom(dataDirectory, follower.index + 1) };
 }
 
-/** @param from nothing is known of what comes before this entry */
+/** @param from ignore the entries before this one */
 async function oldestFollower(dataDirectory: string, from?: number): Promise<Follower> {
   const start = await oldestKnownState(dataDirectory, from);
   const state = start === 0 ? createClusterState() : await stateBefore(dataDirectory, start + 1);

@@ -1,5 +1,5 @@
-// Tokens of the OpenID Connect provider where people sign in. Its keys are fetched when the first token comes, and again when it
-// signs by one that is not known.
+// Verifies tokens from the OpenID Connect provider. Its keys are fetched for the first token, and again when a token
+// has an unknown key id.
 import type { Caller } from "../access/callers.ts";
 import type { Claims } from "../access/claims.ts";
 import { callerOfPerson, type PeopleRules } from "../access/people.ts";
@@ -7,15 +7,15 @@ import type { Tracer } from "../kernel/ports.ts";
 import { BY_KEY_PAIR, CLOCK_TOLERANCE_SECONDS } from "./jwt.ts";
 
 export interface SignInSettings extends PeopleRules {
-  /** As its tokens name it. */
+  /** The `iss` claim of the provider's tokens. */
   readonly issuer: string;
-  /** What the provider calls this cluster. */
+  /** This cluster's client id at the provider. */
   readonly clientId: string;
 }
 
 type Verify = (token: string) => Promise<Claims>;
 
-/** @returns who a token is about; null for one of somebody else, or that does not hold */
+/** @returns a function that maps a token to its principal, or to null if the token is invalid or from another issuer */
 export function openSignIn(
   settings: SignInSettings,
   tracer: Tracer,
@@ -36,7 +36,7 @@ export function openSignIn(
       const isOfToken = error instanceof errors.JOSEError && !(error instanceof errors.JWKSTimeout);
       if (isOfToken) return null;
       verifying = null;
-      tracer.warn("sign-in provider does not answer", { issuer: settings.issuer, reason: String(error) });
+      tracer.warn("OpenID Connect provider unavailable", { issuer: settings.issuer, reason: String(error) });
       return null;
     }
   };
@@ -53,7 +53,10 @@ async function verifierOf({ issuer, clientId }: SignInSettings): Promise<Verify>
   return async (token) => (await jwtVerify(token, keys, checks)).payload;
 }
 
-/** What the provider says of itself. Without TLS only on this machine: whoever could change it would be anybody. */
+/**
+ * Fetches the provider's metadata. Plain HTTP is allowed only on loopback, because forged metadata would allow
+ * impersonating any user.
+ */
 export async function discoverProvider(issuer: string, clientId: string) {
   const { allowInsecureRequests, discovery, None } = await import("openid-client");
   const url = new URL(issuer);

@@ -1,6 +1,5 @@
-// A wall clock that nobody sets, for what lasts on an agent: grace periods, the age of sandboxes. It begins with the wall time
-// and counts what passes. An agent that is started again takes it up where it was, as long as the machine runs; after a
-// boot it begins anew.
+// A wall clock that never jumps, for durations on an agent such as grace periods and sandbox ages. It starts at the
+// wall time and advances monotonically. It survives agent restarts and is reset by a reboot.
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -8,14 +7,14 @@ const FILE = "steady-clock.json";
 
 interface Begun {
   readonly bootId: string;
-  /** What it is ahead of the time since the machine's boot. Milliseconds. */
+  /** The offset from the time since boot. Milliseconds. */
   readonly aheadMs: number;
 }
 
 /**
- * @param directory where it is remembered
- * @param bootId null if the machine does not say: then it begins anew with each process
- * @returns gives milliseconds since the epoch
+ * @param directory where the offset is persisted
+ * @param bootId null if unavailable, in which case the clock is reset with each process
+ * @returns a function that returns milliseconds since the epoch
  */
 export async function openSteadyClock(directory: string, bootId: string | null): Promise<() => number> {
   const known = await read(join(directory, FILE));
@@ -25,12 +24,12 @@ export async function openSteadyClock(directory: string, bootId: string | null):
   return () => sinceBootMs() + aheadMs;
 }
 
-/** Linux' monotonic clock, which all processes share. */
+/** The Linux monotonic clock, which all processes share. */
 function sinceBootMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n);
 }
 
-/** Undefined if there is none, or none that can be read: it only keeps time. */
+/** Returns undefined if the file is missing or invalid. Losing the offset is harmless. */
 async function read(path: string): Promise<Begun | undefined> {
   try {
     const { bootId, aheadMs } = JSON.parse(await readFile(path, "utf8")) as Partial<Begun>;

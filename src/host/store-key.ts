@@ -1,10 +1,10 @@
-// The key by which masters encrypt what frameworks keep as secrets (AES-256-GCM): a file that is the same on all of them, and
-// not in their log.
+// Encrypts the frameworks' secrets with AES-256-GCM. The key file is identical on all masters and is never written to
+// the log.
 import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { SecretBox } from "../api/index.ts";
 
-/** Fewer could be guessed. */
+/** Shorter keys could be guessed. */
 const KEY_CHARACTERS_MIN = 32;
 const KEY_BYTES = 32;
 const KEY_NUMBER_BYTES = 4;
@@ -13,7 +13,7 @@ const TAG_BYTES = 16;
 const CIPHER = "aes-256-gcm";
 
 interface Key {
-  /** By which a value says what sealed it. */
+  /** The key id, stored with each encrypted value. */
   readonly number: Buffer;
   readonly bytes: Buffer;
   /** Derives the nonces of deterministic encryption. */
@@ -21,8 +21,8 @@ interface Key {
 }
 
 /**
- * @param path a text of at least 32 characters, such as of `openssl rand -base64 32`. Of several lines the first encrypts, and all
- *   decrypt, so that a new one can be put before the old one.
+ * @param path a file with one key of at least 32 characters per line, for example from `openssl rand -base64 32`. The
+ * first key encrypts and all keys decrypt, which allows key rotation.
  * @throws Error that names the file
  */
 export async function openStoreKey(path: string): Promise<SecretBox> {
@@ -33,12 +33,12 @@ export async function openStoreKey(path: string): Promise<SecretBox> {
   const keys = lines.filter((line) => line !== "");
   if (keys.length === 0 || keys.some((key) => key.length < KEY_CHARACTERS_MIN))
     throw new Error(
-      `--store-key: ${path} has no key, or a line of fewer than ${KEY_CHARACTERS_MIN} characters. Make one: openssl rand -base64 32`,
+      `--store-key: ${path} has no key, or a line of fewer than ${KEY_CHARACTERS_MIN} characters. Generate one with: openssl rand -base64 32`,
     );
   return secretBoxOf(keys);
 }
 
-/** A file with one key. */
+/** Returns the content of a new key file. */
 export function newStoreKey(): string {
   return `${randomBytes(KEY_BYTES).toString("base64")}\n`;
 }

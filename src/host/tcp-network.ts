@@ -1,20 +1,20 @@
-// Whole frames over TCP behind the Network port: each frame is its length in four bytes, big-endian, and its bytes.
-// Used between masters. A frame that is too long, or a peer that does not read, ends the connection.
+// Implements the Network port between masters with length-prefixed frames over TCP (4 bytes, big-endian). An oversized
+// frame, or a peer that stops reading, closes the connection.
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { encodeFrame, frameLength, frameReader } from "../api/agents/frames.ts";
 import { type Address, addressText, readAddress } from "../kernel/address.ts";
 import type { Connection, ConnectionHandler, Listener, Network } from "../kernel/ports.ts";
 
-/** A frame up to this size is copied behind its length: one piece of memory is written faster than two. Bytes. */
+/** Frames up to this size are copied into one buffer with their length, because one write is faster than two. Bytes. */
 const JOINED_BYTES_MAX = 64 * 1024;
-/** Longest frame taken from a peer. Bytes. */
+/** The largest frame accepted from a peer. Bytes. */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
-/** Unsent bytes at which a connection is given up. */
+/** A connection with more unsent bytes is closed. */
 export const UNSENT_BYTES_MAX = 256 * 1024 * 1024;
-/** A connection that is not open after this has failed. Milliseconds. */
+/** The connect timeout. Milliseconds. */
 export const DIAL_TIMEOUT_MS = 2_000;
 
-/** Connections at one time to one listener; further ones are closed as they come. */
+/** Concurrent connections per listener. Further ones are closed immediately. */
 export const SOCKETS_MAX = 512;
 
 export const tcpNetwork: Network = {
@@ -29,14 +29,14 @@ export const tcpNetwork: Network = {
   },
 };
 
-/** @param openEvent what the socket tells when frames may be sent */
+/** @param openEvent the socket event after which frames may be sent */
 export function dialledConnection(
   socket: Socket,
   openEvent: "connect" | "secureConnect",
   handler: ConnectionHandler,
   peerNames?: () => readonly string[],
 ): Connection {
-  const timer = setTimeout(() => socket.destroy(new Error("connecting took too long")), DIAL_TIMEOUT_MS);
+  const timer = setTimeout(() => socket.destroy(new Error("connect timed out")), DIAL_TIMEOUT_MS);
   socket.once("close", () => clearTimeout(timer));
   const connection = frameConnection(socket, () => handler);
   let isOpen = false;
@@ -57,7 +57,7 @@ export function dialledConnection(
   };
 }
 
-/** For an address that cannot be dialled at all. */
+/** A connection that fails immediately, for an invalid address. */
 export function failedDial(handler: ConnectionHandler, reason: string): Connection {
   let closedHere = false;
   process.nextTick(() => {
@@ -82,7 +82,9 @@ export function acceptSocket(
   handler = accept(peerNames === undefined ? connection : { ...connection, peerNames });
 }
 
-/** Rejects if it cannot listen; later errors are of single connections (no file handles left) and end only those. */
+/**
+ * Rejects if it cannot listen. Later errors, such as running out of file descriptors, affect only single connections.
+ */
 export function listenOn(server: Server, address: string): Promise<Listener> {
   const { host, port } = parseAddress(address);
   const sockets = new Set<Socket>();
@@ -108,7 +110,7 @@ export function listenOn(server: Server, address: string): Promise<Listener> {
   });
 }
 
-/** Frames over a socket that is open or opening; also for sockets that began as HTTP. */
+/** Frames over an open or connecting socket, including one that was upgraded from HTTP. */
 export function frameConnection(socket: Socket, handler: () => ConnectionHandler | undefined): Connection {
   let closedHere = false;
   const bytesMax = (): number => Math.min(FRAME_BYTES_MAX, handler()?.frameBytesMax?.() ?? FRAME_BYTES_MAX);
@@ -119,7 +121,7 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
   socket.setNoDelay(true);
   socket.on("data", (bytes) => {
     if (closedHere) return;
-    if (!reader(bytes)) socket.destroy(new Error("a frame is longer than is allowed"));
+    if (!reader(bytes)) socket.destroy(new Error("a frame exceeds the size limit"));
   });
   socket.on("error", (error) => {
     failure ??= error;
@@ -132,7 +134,7 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
     send(frame) {
       if (closedHere || socket.destroyed) return;
       if (socket.writableLength > UNSENT_BYTES_MAX) {
-        socket.destroy(new Error("the peer does not read"));
+        socket.destroy(new Error("the peer is not reading"));
         return;
       }
       writeFrame(socket, frame);
@@ -145,7 +147,7 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
   };
 }
 
-/** The first frame of a turn leaves at once, for a commit waits for it; those after it leave together. */
+/** The first frame of an event-loop tick is sent immediately, because a commit waits for it. Later ones are batched. */
 function writeFrame(socket: Socket, frame: Uint8Array): void {
   const isFirst = socket.writableCorked === 0;
   if (frame.length <= JOINED_BYTES_MAX) socket.write(encodeFrame(frame));
@@ -158,7 +160,7 @@ function writeFrame(socket: Socket, frame: Uint8Array): void {
   process.nextTick(() => socket.uncork());
 }
 
-/** @throws Error for a text that is no `host:port` */
+/** @throws Error unless the text is `host:port` */
 export function parseAddress(text: string): Address {
   const address = readAddress(text, null);
   if (!address.ok) throw new Error(address.error);

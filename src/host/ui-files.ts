@@ -1,4 +1,4 @@
-// The files of the UI, which a browser gets from every master: those of the package, or what `npm ci` has built in a checkout.
+// Serves the web UI's static files: from the package, or from the build that `npm ci` makes in a checkout.
 import { readFile } from "node:fs/promises";
 import { extname, join, normalize } from "node:path";
 import type { UiFile, UiFiles } from "../api/types.ts";
@@ -7,7 +7,7 @@ const PLACES = [
   join(import.meta.dirname, "..", "ui"),
   join(import.meta.dirname, "..", "..", "node_modules", ".cache", "tepui-ui"),
 ];
-/** Where the build puts its files. */
+/** Matches the paths of the build's output files. */
 const FILE = /^\/+(?:assets\/)?[^/]+\.\w+$/;
 const TYPES: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
@@ -19,12 +19,12 @@ const TYPES: Readonly<Record<string, string>> = {
 export function uiFiles(): UiFiles {
   const known = new Map<string, Promise<UiFile | null>>();
   return (path) => {
-    // Everything else is an address of a page, which finds out by itself what to show: names of tasks may end like files.
+    // Any other path is a client-side route, even if it ends like a file name, as task names can.
     const name = FILE.test(path) ? normalize(path).replace(/^\/+/, "") : "index.html";
     const type = TYPES[extname(name)];
     if (type === undefined || name.startsWith("..")) return Promise.resolve(null);
     const found = known.get(name) ?? read(name, type);
-    // A name that there is not takes no room here.
+    // Missing files are not cached, which bounds the cache.
     found.then((file) => (file === null ? known.delete(name) : known.set(name, found)));
     return found;
   };

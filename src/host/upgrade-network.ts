@@ -1,5 +1,5 @@
-// The agent's way to a master: a dialer that opens an HTTP connection, upgrades it and then carries frames. The other
-// half is src/api/agents/upgrade.ts.
+// The agent's connection to a master: opens an HTTP connection, upgrades it, and then carries frames. The server side
+// is src/api/agents/upgrade.ts.
 
 import { request as requestSecurely } from "node:https";
 import { SocketConnection } from "../api/agents/socket-connection.ts";
@@ -10,17 +10,20 @@ import type { Connection, ConnectionHandler, Network } from "../kernel/ports.ts"
 import type { LiveTlsFiles } from "./tls/live-files.ts";
 import { refusingRevoked } from "./tls/revoked-servers.ts";
 
-/** An upgrade that takes longer has failed. Milliseconds. */
+/** The timeout of the upgrade request. Milliseconds. */
 const UPGRADE_TIMEOUT_MS = 10_000;
-/** Bytes sent before the connection is open; more closes it. */
+/** The limit on bytes queued before the connection is open. Exceeding it closes the connection. */
 const UNOPENED_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface UpgradeDialerOptions {
-  /** The header by which masters know who comes. */
+  /** The agent's Authorization header. */
   readonly authorization?: () => string | undefined;
   /** Null for plain HTTP. */
   readonly tls?: Pick<LiveTlsFiles, "current"> | null;
-  /** Masters whose certificate is revoked are told nothing. @param id of the certificate */
+  /**
+   * Nothing is sent to a master whose certificate is revoked.
+   * @param id the certificate id
+   */
   readonly isRevoked?: (id: string) => boolean;
 }
 
@@ -31,9 +34,9 @@ export function createUpgradeDialer(options: UpgradeDialerOptions = {}): Pick<Ne
 
 function reasonOf(status: number | undefined): string {
   if (status === 401)
-    return "the master does not know this agent, or its certificate is revoked: --credential or --join say who it is";
+    return "the master could not authenticate this agent, or its certificate is revoked: use --credential or --join";
   if (status === 403) return "this agent's principal may not register agents (register_agents)";
-  return `the master answered ${status} instead of upgrading`;
+  return `the master responded with ${status} instead of upgrading`;
 }
 
 class DialedConnection implements Connection {
@@ -77,7 +80,7 @@ class DialedConnection implements Connection {
       response.resume();
       this.failed(reasonOf(response.statusCode));
     });
-    upgrade.on("timeout", () => this.failed("no answer in time"));
+    upgrade.on("timeout", () => this.failed("request timed out"));
     upgrade.on("error", (error) => this.failed(error.message));
     upgrade.end();
   }
@@ -91,7 +94,7 @@ class DialedConnection implements Connection {
     this.waiting.push(frame);
     this.waitingBytes += frame.byteLength;
     if (this.waitingBytes > UNOPENED_BYTES_MAX)
-      this.failed("too much was sent before the connection was open");
+      this.failed("too much data was queued before the connection opened");
   }
 
   bufferedBytes(): number {

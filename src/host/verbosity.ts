@@ -1,9 +1,12 @@
-// How much a process logs can be raised for a time while it runs.
+// Raises a process's log level temporarily.
 import type { Verbosity } from "../contract/verbosity.ts";
 import type { Clock, Timer } from "../kernel/ports.ts";
 import type { LogLevel } from "./log-levels.ts";
 
-/** @param setLevel of the log @param started the level that the process was started with */
+/**
+ * @param setLevel sets the logger's level
+ * @param initial the level configured at startup
+ */
 export function verbosityOf(setLevel: (level: LogLevel) => void, started: LogLevel, clock: Clock): Verbosity {
   let current = 0;
   let end: Timer | null = null;

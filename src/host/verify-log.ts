@@ -1,6 +1,6 @@
-// Everything that can be checked of a log at rest: checksums and chain, that indexes and terms go on without a gap, both
-// copies of the hard state, every snapshot, and the state itself: entries are replayed from snapshot to snapshot, and
-// the digests compared that the cluster recorded. Nothing is changed.
+// Verifies a log without modifying it: checksums and their chain, continuity of indexes and terms, both copies of the
+// hard state, and every snapshot. It also replays the entries between snapshots and compares the state with the digests
+// that the cluster recorded.
 import { evolveBy, stateOf } from "../debugger/index.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { LogPoint } from "../log/index.ts";
@@ -19,9 +19,9 @@ import {
 } from "./log-folder.ts";
 import { nodeHash } from "./node-hash.ts";
 
-/** Something that is not as it was written, or does not fit the rest. */
+/** A corruption or inconsistency. */
 export interface Problem {
-  /** File and byte, or entry. */
+  /** A file and byte offset, or an entry. */
   readonly place: string;
   readonly why: string;
 }
@@ -35,12 +35,12 @@ export interface Verified {
   readonly lastIndex: number;
   readonly lastTerm: number;
   readonly snapshots: number;
-  /** Snapshots whose state was reached by replay as well, and recorded digests that were compared. */
+  /** How many snapshots and recorded digests were compared with the replayed state. */
   readonly statesCompared: number;
   readonly digestsCompared: number;
 }
 
-/** @param onProgress called now and then with the index that is being replayed, and the last one */
+/** @param onProgress called periodically with the current and the last index */
 export async function verifyLog(
   dataDirectory: string,
   onProgress: (index: number, last: number) => void = () => undefined,
@@ -59,7 +59,7 @@ export async function verifyLog(
       await replaying.take(record);
     }
   } catch (error) {
-    // Damage that keeps the folder from being listed was told by the survey.
+    // The scan has already reported corruption that prevents reading the directory.
     if (!(error instanceof LogDamage)) throw error;
   }
   const { entries, lastTerm, firstIndex, statesCompared, digestsCompared } = replaying;
@@ -85,7 +85,7 @@ interface Survey {
   readonly lastIndex: number;
   /** By index, ascending. */
   readonly snapshots: readonly LogPoint[];
-  /** What the cluster recorded of the state as of an index. */
+  /** The recorded state digests, by index. */
   readonly digests: ReadonlyMap<number, string>;
 }
 
@@ -117,11 +117,11 @@ async function surveyOf(dataDirectory: string): Promise<Survey> {
 
 async function checkHardState(dataDirectory: string): Promise<readonly Problem[]> {
   const { disk } = readOptions(dataDirectory);
-  // A folder of the first format has no such file.
+  // The first log format has no such file.
   if (!(await disk.list(LOG_FOLDER)).includes("hard-state")) return [];
   // A running master may be in the middle of a write.
   for (let look = 0; look < 2; look++) if ((await readHardStateFile(disk, LOG_FOLDER)).isWhole) return [];
-  const why = "one of its two slots is not as it was written; the next start of the master mends it";
+  const why = "one of its two slots is corrupt; the master repairs it at its next start";
   return [{ place: `${LOG_FOLDER}/hard-state`, why }];
 }
 
@@ -147,7 +147,7 @@ async function verifySnapshot(dataDirectory: string, point: LogPoint): Promise<v
   }
 }
 
-/** The state from entry to entry, begun anew from a snapshot wherever entries are missing. */
+/** Replays the entries, restarting from a snapshot after each gap. */
 class Replaying {
   readonly problems: Problem[] = [];
   entries = 0;
@@ -158,7 +158,7 @@ class Replaying {
   readonly #dataDirectory: string;
   readonly #survey: Survey;
   #state: ClusterState | null = null;
-  /** As of this index; entries up to it are passed over. */
+  /** The index of the current state. Entries up to it are skipped. */
   #index = 0;
 
   constructor(dataDirectory: string, survey: Survey) {
@@ -173,7 +173,7 @@ class Replaying {
     this.entries++;
     if (this.firstIndex === 0) this.firstIndex = index;
     if (term < this.lastTerm)
-      this.#problem(index, `its term ${term} is below that of the entry before, ${this.lastTerm}`);
+      this.#problem(index, `its term ${term} is lower than the previous entry's term ${this.lastTerm}`);
     this.lastTerm = Math.max(term, this.lastTerm);
     if (index > this.#index + 1) await this.#beginBefore(index);
     if (this.#state === null || index !== this.#index + 1) return;
@@ -182,7 +182,7 @@ class Replaying {
     await this.#compare(this.#state, index, term);
   }
 
-  /** From the first snapshot that covers what comes before the entry. */
+  /** Restarts from the first snapshot that covers the entries before `index`. */
   async #beginBefore(index: number): Promise<void> {
     const start = this.#survey.snapshots.find((point) => point.index >= index - 1);
     const isHistory = this.#survey.snapshots.some((point) => point.index >= index);
@@ -217,15 +217,15 @@ class Replaying {
     }
     if (point === undefined) return;
     if (point.term !== term)
-      this.#problem(index, `it has term ${term}, the snapshot of that index ${point.term}`);
+      this.#problem(index, `it has term ${term}, but the snapshot at that index has term ${point.term}`);
     const snapshot = await this.#snapshotState(point);
     if (snapshot === null) return;
     this.statesCompared++;
     if (digest(snapshot, undefined, nodeHash) !== own)
-      this.#problem(index, "the snapshot of that index holds another state than the entries lead to");
+      this.#problem(index, "the snapshot at that index differs from the replayed state");
   }
 
-  /** Null if it cannot be read; damage was told before. */
+  /** Returns null if the snapshot is unreadable, which has already been reported. */
   async #snapshotState(point: LogPoint): Promise<ClusterState | null> {
     const content = await snapshotContent(this.#dataDirectory, point).catch(() => undefined);
     const state = content === undefined ? undefined : stateOf(content);

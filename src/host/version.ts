@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** From package.json, two folders above this file in the source tree and in the built package alike. */
+/** Reads package.json, which is two directories above this file both in the source tree and in the built package. */
 export function packageVersion(): string {
   const parsed: unknown = JSON.parse(
     readFileSync(join(import.meta.dirname, "..", "..", "package.json"), "utf8"),

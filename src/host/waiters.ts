@@ -1,4 +1,4 @@
-// Services and jobs that wait, for those who have a state at hand and no thread that follows the log.
+// Looks up pending services and jobs directly in a cluster state, for callers without a read replica.
 import { diagnosesOf, keptWaiter, type Waiter } from "../history/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { historyWords } from "./history-words.ts";

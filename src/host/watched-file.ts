@@ -1,23 +1,24 @@
-// A text file whose content is taken up as it changes. One that cannot be read any more, or is wrong, leaves what was there.
+// A text file that is reloaded when it changes. If it becomes unreadable or invalid, the previous content stays in
+// effect.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Tracer } from "../kernel/ports.ts";
 import { readText } from "./text-files.ts";
 
 export const FILE_READ_INTERVAL_MS = 5_000;
 
-/** A file that has not changed for so long is taken for whole. */
+/** A file that is unchanged for this long is considered completely written. */
 const SETTLED_MS = 50;
 
 export interface WatchedFile<Content> {
-  /** The same object until the file has changed. */
+  /** Returns the same object until the file changes. */
   readonly content: () => Content;
   readonly stop: () => void;
 }
 
 /**
- * @param path also as a file:// URL
- * @param parse throws an Error that names what is wrong, and no secret
- * @throws Error if the file is wrong now
+ * @param path a path or file:// URL
+ * @param parse throws an Error that describes the problem without quoting secrets
+ * @throws Error if the file is invalid initially
  */
 export async function watchFile<Content>(
   path: string,
@@ -32,19 +33,19 @@ export async function watchFile<Content>(
     try {
       const newer = await readText(path);
       if (newer !== text) {
-        // Whoever writes it may be in the middle of that; then the next look finds it whole.
+        // A write may be in progress. If so, the next poll reads the complete file.
         await sleep(SETTLED_MS);
         if ((await readText(path)) !== newer) return;
         content = await parse(newer);
         text = newer;
-        tracer.info("file taken up", { path });
+        tracer.info("file reloaded", { path });
       }
       told = "";
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       if (reason === told) return;
       told = reason;
-      tracer.error("file not taken up: what it said before goes on", { path, reason });
+      tracer.error("failed to reload a file; keeping its previous content", { path, reason });
     }
   }
   const timer = setInterval(() => void readAgain(), intervalMs);

@@ -1,4 +1,4 @@
-// What `tepui whatif` reads of a master's log folder: the state at an index, packed, and the entries after it.
+// Reads the input of `tepui whatif` from a master's log: the encoded state at an index, and the entries after it.
 import { stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Entry } from "../state/codec.ts";
@@ -11,10 +11,10 @@ export interface LogPart {
 }
 
 /**
- * @param directory a master's data directory, or the log's folder in it
- * @param from the state is as of after this entry
- * @param to the last entry; the end of the log if left out
- * @throws Error that says what is wrong and what to do
+ * @param directory a master's data directory, or its log directory
+ * @param from the index of the initial state
+ * @param to the last entry to read
+ * @throws Error if the range is invalid or not retained
  */
 export async function readLogPart(directory: string, from: number, to: number): Promise<LogPart> {
   const dataDirectory = await dataDirectoryOf(directory);
@@ -29,9 +29,9 @@ export async function readLogPart(directory: string, from: number, to: number): 
     if (content !== null) entries.push(content);
   }
   if (from >= last)
-    throw new Error(`--from ${from} is outside the log, which ends at entry ${last}; give an earlier one`);
+    throw new Error(`--from ${from} is outside the log, which ends at entry ${last}; use an earlier index`);
   if (entries.length === 0)
-    throw new Error(`there is nothing of frameworks or agents after entry ${from}; give an earlier --from`);
+    throw new Error(`there are no framework or agent events after entry ${from}; use an earlier --from`);
   return { snapshot: encodeSnapshot(await stateAfter(dataDirectory, from)), entries };
 }
 
@@ -41,12 +41,15 @@ async function stateAfter(dataDirectory: string, index: number) {
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new Error(
-      `the state at entry ${index} cannot be rebuilt: ${why}; "tepui log ls ${dataDirectory}" shows what is kept`,
+      `the state at entry ${index} cannot be rebuilt: ${why}; "tepui log ls ${dataDirectory}" shows what is retained`,
     );
   }
 }
 
-/** @param directory that, or the log's folder in it. @throws Error if there is no log */
+/**
+ * @param directory a data directory, or its log directory
+ * @throws Error if there is no log
+ */
 export async function dataDirectoryOf(directory: string): Promise<string> {
   for (const each of [directory, dirname(directory)]) {
     const found = await stat(join(each, LOG_FOLDER)).catch(() => undefined);
@@ -54,6 +57,6 @@ export async function dataDirectoryOf(directory: string): Promise<string> {
       return each;
   }
   throw new Error(
-    `--log ${directory}: there is no log; give the data directory of a master (its --data-dir)`,
+    `--log ${directory}: no log found; specify the data directory of a master (its --data-dir)`,
   );
 }

@@ -1,4 +1,5 @@
-// The file of `--whitelist`: the hosts whose agents are offered, a name a line, read again every few seconds.
+// Reads the `--whitelist` file, and reloads it every few seconds. It lists the hosts whose agents' resources are
+// offered.
 import { stat } from "node:fs/promises";
 import type { Tracer } from "../kernel/ports.ts";
 import { WHITELIST_BYTES_MAX, WHITELIST_HOSTS_MAX } from "../state/limits.ts";
@@ -7,15 +8,15 @@ import { linesOf, pathOf, readText } from "./text-files.ts";
 export const WHITELIST_READ_INTERVAL_MS = 5_000;
 
 export interface Whitelist {
-  /** As it was last read, the same object until then; null if there is no file to read, which admits all. */
+  /** Returns the same object until the next reload. Null if no file is configured, which allows all hosts. */
   readonly hosts: () => ReadonlySet<string> | null;
   readonly stop: () => void;
 }
 
 /**
- * A file that cannot be read any more leaves the list as it was. An empty one admits nobody.
- * @param path also as a file:// URL; null for no list
- * @throws Error if the file cannot be read now
+ * If the file becomes unreadable, the previous list stays in effect. An empty file allows no hosts.
+ * @param path a path or file:// URL; null for no whitelist
+ * @throws Error if the file cannot be read initially
  */
 export async function watchWhitelist(
   path: string | null,
@@ -28,7 +29,7 @@ export async function watchWhitelist(
     try {
       hosts = await readHosts(file);
     } catch (error) {
-      tracer.warn("whitelist not read", { path: file, error: String(error) });
+      tracer.warn("failed to reload the whitelist", { path: file, error: String(error) });
     }
   }
   const timer = setInterval(() => void readAgain(path), intervalMs);
@@ -37,8 +38,9 @@ export async function watchWhitelist(
 }
 
 /**
- * Names on lines of their own or several on one, quoted or in brackets, as lists of other programs have them.
- * @param path also as a file:// URL. @throws Error if it cannot be read, or names too many hosts
+ * Accepts one or several names per line, optionally quoted or in brackets, as other tools write lists.
+ * @param path a path or file:// URL
+ * @throws Error if the file is unreadable or lists too many hosts
  */
 export async function readHosts(path: string): Promise<ReadonlySet<string>> {
   const file = pathOf(path);

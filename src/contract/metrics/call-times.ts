@@ -1,11 +1,11 @@
-// How long each call took, from its handler's getting it to the end of its answer, by the name of its row. Streams are left
-// out: they last for as long as somebody listens.
+// Measures the latency of each API call, from the start of its handler to the end of the response. Streaming calls are
+// excluded, because they last until the client disconnects.
 import type { ServerResponse } from "node:http";
 import { Durations } from "../../kernel/durations.ts";
 import { type Family, histogram } from "./families.ts";
 
 interface Timed {
-  /** Which of the ways to be called. */
+  /** The API that the call belongs to. */
   readonly api: string;
   readonly name: string;
   readonly durations: Durations;
@@ -15,12 +15,12 @@ export class CallTimes {
   readonly #timed = new Map<string, Timed>();
   #underWay = 0;
 
-  /** Answers that are not over, without streams. */
+  /** Requests in flight, excluding streams. */
   get underWay(): number {
     return this.#underWay;
   }
 
-  /** @param name of a row: there are no more names than rows */
+  /** @param name a name from the API tables, which bounds the label's cardinality */
   watch(api: string, name: string, response: ServerResponse): void {
     if (name === "SUBSCRIBE") return;
     const { durations } = this.#of(api, name);
@@ -32,7 +32,7 @@ export class CallTimes {
     });
   }
 
-  /** How often it was called and answered. */
+  /** The number of completed calls. */
   count(api: string, name: string): number {
     const { buckets = [] } = this.#timed.get(`${api} ${name}`)?.durations.measured() ?? {};
     return buckets.reduce((sum, count) => sum + count, 0);
@@ -42,7 +42,7 @@ export class CallTimes {
     const timed = [...this.#timed.values()].map(
       ({ api, name, durations }) => [{ api, call: name }, durations.measured()] as const,
     );
-    const help = "From a call's arrival to the end of its answer; without streams.";
+    const help = "Time from the arrival of a call to the end of its response, excluding streams.";
     return histogram("tepui_call_duration_seconds", help, timed);
   }
 

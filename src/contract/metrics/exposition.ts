@@ -1,5 +1,5 @@
-// Prometheus' text form, written by its client for Node; with what that client knows of the process itself: processor time,
-// memory, garbage collection. It is loaded when somebody asks for the first time.
+// Renders metrics in the Prometheus text format with prom-client, and adds its process metrics (CPU time, memory,
+// garbage collection). The library is loaded on the first scrape.
 import type { Metric, Registry } from "prom-client";
 import type { Family } from "./families.ts";
 
@@ -8,7 +8,7 @@ export interface Exposition {
   readonly text: string;
 }
 
-/** What the client calls a total though it goes up and down, what it says twice, and what only its authors ask for. */
+/** Default metrics to drop: gauges that are misnamed as totals, duplicates, and Node internals. */
 const LEFT_OUT = /^nodejs_(active_(handles|requests|resources)|eventloop_lag|heap_space)/;
 
 const DO_NOT_REST = () => Promise.resolve();
@@ -16,12 +16,12 @@ const DO_NOT_REST = () => Promise.resolve();
 export class Exposer {
   #process: Promise<Registry> | null = null;
 
-  /** @param rest awaited between two names: others may come in between */
+  /** @param pause awaited after each metric, to yield to the event loop */
   async expose(families: readonly Family[], rest: () => Promise<void> = DO_NOT_REST): Promise<Exposition> {
     this.#process ??= processMetrics();
     const [{ Registry }, ofProcess] = await Promise.all([client(), this.#process]);
     const registry = new Registry();
-    // The client asks each metric for its values when it writes, and needs nothing else of it.
+    // prom-client only needs a metric's `get` method to render it.
     for (const family of families) registry.registerMetric(asMetric(family));
     const texts: string[] = [];
     for (const { name } of families) {

@@ -1,12 +1,12 @@
-// What masters and agents say of themselves to monitoring, each value once: from it follow Prometheus' text and, under Mesos'
-// names, `/metrics/snapshot` and GET_METRICS.
+// The metric model of masters and agents. The Prometheus text, `/metrics/snapshot` and GET_METRICS are all derived from
+// it.
 import { BUCKET_SECONDS, type Measured } from "../../kernel/durations.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** All values of one name. */
+/** All samples of one metric name. */
 export interface Family {
-  /** In base units, with the unit at its end: seconds, bytes; `_total` for what only grows. */
+  /** Ends with the base unit (seconds, bytes), or with `_total` for a counter. */
   readonly name: string;
   readonly help: string;
   readonly type: "counter" | "gauge" | "histogram";
@@ -16,18 +16,18 @@ export interface Family {
 export interface Sample {
   readonly labels: Labels;
   readonly value: number;
-  /** Behind the family's name: of a histogram's parts. */
+  /** Appended to the metric name, for the series of a histogram. */
   readonly suffix?: "_bucket" | "_sum" | "_count";
 }
 
-/** By their labels' values; a family without labels has one sample. */
+/** One value per label set, or a single value for a metric without labels. */
 export type Values = number | readonly (readonly [Labels, number])[];
 
 export function gauge(name: string, help: string, values: Values): Family {
   return { name, help, type: "gauge", samples: samplesOf(values) };
 }
 
-/** Since the process began, if the help says nothing else. */
+/** Counts from process start, unless the help text says otherwise. */
 export function counter(name: string, help: string, values: Values): Family {
   return { name, help, type: "counter", samples: samplesOf(values) };
 }

@@ -1,12 +1,12 @@
-// What a machine says of itself, to masters and agents alike.
+// Host metrics, shared by masters and agents.
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
 import { type Family, gauge } from "./families.ts";
 
-/** A disk that hangs answers never: nobody waits longer for it. Milliseconds. */
+/** Timeout for statfs, which never returns on a hung disk. Milliseconds. */
 const DISK_MS_MAX = 500;
 
-/** In the units of Mesos: processors, bytes, and the load of one, five and fifteen minutes. */
+/** In Mesos' units: CPUs, bytes, and the 1, 5 and 15 minute load averages. */
 export interface MachineLoad {
   readonly cpus: number;
   readonly memTotalBytes: number;
@@ -16,7 +16,7 @@ export interface MachineLoad {
 
 export interface DiskSpace {
   readonly sizeBytes: number;
-  /** For processes that are not root's. */
+  /** Available to unprivileged processes. */
   readonly freeBytes: number;
 }
 
@@ -29,7 +29,7 @@ export function machineLoad(): MachineLoad {
   };
 }
 
-/** Of the file system that the folder is on; null if it does not say so in time. */
+/** Returns the space of the file system that contains the directory, or null on an error or timeout. */
 export async function diskSpace(folder: string): Promise<DiskSpace | null> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<null>((resolve) => {
@@ -61,7 +61,7 @@ export function machineMetrics({
   };
 }
 
-/** @param disk where the process keeps what must last */
+/** @param disk the file system of the data directory */
 export function machineFamilies(
   { cpus, load, memFreeBytes, memTotalBytes }: MachineLoad,
   disk: DiskSpace | null,
@@ -73,20 +73,20 @@ export function machineFamilies(
       : [
           gauge(
             "tepui_disk_size_bytes",
-            "Size of the file system that holds the data folder.",
+            "Size of the file system that holds the data directory.",
             disk.sizeBytes,
           ),
-          gauge("tepui_disk_free_bytes", "What is free of it.", disk.freeBytes),
+          gauge("tepui_disk_free_bytes", "Free space on the file system that holds the data directory.", disk.freeBytes),
         ];
   return [
-    gauge("tepui_machine_cpus", "Processors of this machine.", cpus),
-    gauge("tepui_machine_load", "Processes that run or wait for a processor or a disk, on average.", [
+    gauge("tepui_machine_cpus", "Number of CPUs of this machine.", cpus),
+    gauge("tepui_machine_load", "Load average of this machine.", [
       [{ minutes: "1" }, one],
       [{ minutes: "5" }, five],
       [{ minutes: "15" }, fifteen],
     ]),
-    gauge("tepui_machine_memory_bytes", "Memory of this machine.", memTotalBytes),
-    gauge("tepui_machine_memory_free_bytes", "What is free of it.", memFreeBytes),
+    gauge("tepui_machine_memory_bytes", "Total memory of this machine.", memTotalBytes),
+    gauge("tepui_machine_memory_free_bytes", "Free memory of this machine.", memFreeBytes),
     ...ofDisk,
   ];
 }

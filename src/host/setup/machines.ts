@@ -1,10 +1,10 @@
-// What each machine of a new cluster needs to run closed to strangers: settings, certificates and a unit file.
+// Generates the settings, certificates and systemd units for each machine of a new secured cluster.
 import { type Address, addressText, DEFAULT_PORTS } from "../../kernel/address.ts";
 import { issue, type KeyPair } from "../tls/authority.ts";
 
 export interface Machine {
   readonly name: string;
-  /** Of its API. */
+  /** The API address. */
   readonly address: Address;
 }
 
@@ -12,36 +12,39 @@ export interface ClusterPlan {
   readonly cluster: string;
   readonly masters: readonly Machine[];
   readonly agents: readonly Machine[];
-  /** Whose it is by the first start; null where the masters join a cluster that there is. */
+  /** The initial members; null if the masters join an existing cluster. */
   readonly founders: readonly Machine[] | null;
 }
 
 export interface Authorities {
-  /** Signs masters, agents and callers; the masters have its key, too. */
+  /** The CA for masters, agents and clients. The masters also have its key. */
   readonly cluster: KeyPair;
-  /** Signs the masters for each other, and nobody else: its key stays with whoever made it. */
+  /** The CA for Raft connections only. Its key stays with the operator. */
   readonly masters: KeyPair;
-  /** By which masters encrypt secrets in stores. */
+  /** The key with which the masters encrypt secrets in stores. */
   readonly storeKey: string;
   /** The masters' `--credentials` file; null for a cluster that was set up without one. */
   readonly credentials: string | null;
 }
 
-/** By their paths in the machine's folder. */
+/** File contents by path, relative to the machine's directory. */
 export type Files = Readonly<Record<string, string>>;
 
 const OWN_HOSTS = ["localhost", "127.0.0.1"];
-/** Of a master on a machine with others, behind the port of its API. */
+/** The DNS port offsets from the API port, for masters that share a machine. */
 const OWN_NAMES_PORTS = { dns: 3, http: 4 };
 
 type Process = "master" | "agent" | "services";
 
-/** Trials have all their machines on one: each has its data beside its settings, and ports of its own. */
+/** A trial cluster runs on one machine. Each member then has its own ports and stores its data next to its settings. */
 export function isThisMachine({ address: { host } }: Machine): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
 }
 
-/** Where the machine has the files of its master or its agent: with both, each has a folder, for each has a certificate. */
+/**
+ * The configuration directory. If a machine runs both a master and an agent, each gets its own, because their
+ * certificates differ.
+ */
 export function folderOn(
   { masters, agents }: ClusterPlan,
   { address }: Machine,
@@ -61,7 +64,7 @@ export async function masterFiles(
   const hosts = [...new Set([address.host, ...OWN_HOSTS])];
   const [tls, services, raft] = await Promise.all([
     issue(cluster, { name, hosts }, nowMs),
-    // One name on all machines: what they keep is one principal's.
+    // The same name on all machines, so that one principal owns the stores.
     issue(cluster, { name: "services", role: "framework", hosts }, nowMs),
     issue(masters, { name, hosts: [name] }, nowMs),
   ]);
@@ -112,7 +115,7 @@ export async function masterFiles(
   };
 }
 
-/** Of the process that keeps apps running: one beside each master, and one of them is active. */
+/** The services process runs next to each master, and one instance is active. */
 function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
   const { address } = machine;
   return {
@@ -154,7 +157,10 @@ export async function agentFiles(
   };
 }
 
-/** For whoever runs the cluster: `env` is read by a shell. @param folder where the files will lie */
+/**
+ * The administrator's files. `env` is meant to be sourced by a shell.
+ * @param dir where the files will be installed
+ */
 export async function adminFiles(
   { masters }: ClusterPlan,
   { cluster }: Authorities,
@@ -182,7 +188,7 @@ function tlsFiles(authority: KeyPair, { cert, key }: KeyPair): Files {
   return { "ca.pem": authority.cert, "tls.pem": cert, "tls.key": key };
 }
 
-/** Raft's port lies as far from the API's as the default ones do. */
+/** The Raft port has the same offset from the API port as with the default ports. */
 export function raftAddressOf({ address }: Machine): string {
   return addressText({ ...address, port: address.port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api });
 }
@@ -196,11 +202,11 @@ function jsonOf(settings: object): string {
 }
 
 const MASTER_UNIT = [
-  "# 70: the log is damaged; 72: this member's state or log contradicts the leader's. Look before you start it again.",
+  "# 70: the log is corrupt; 72: this member's state or log diverged from the leader's. Investigate before restarting.",
   "RestartPreventExitStatus=70 72",
 ];
 export const SERVICES_VARIABLES = "TEPUI_CA=ca.pem TEPUI_CERT=services.pem TEPUI_KEY=services.key";
-const SERVICES_UNIT = ["# As whom it comes to the masters.", `Environment=${SERVICES_VARIABLES}`];
+const SERVICES_UNIT = ["# The credentials with which it authenticates to the masters.", `Environment=${SERVICES_VARIABLES}`];
 const AGENT_UNIT = [
   "# Tasks outlive the agent: systemd must stop the agent's own process only, and leave its cgroups alone.",
   "KillMode=process",

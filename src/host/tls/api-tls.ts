@@ -1,4 +1,4 @@
-// The certificates of an API: read when the process starts, and followed while it runs.
+// Loads an API's certificates at startup and reloads them when they change.
 import type { IncomingMessage } from "node:http";
 import type { Tracer } from "../../kernel/ports.ts";
 import { readTlsFiles, type TlsPaths, wholePaths } from "./files.ts";
@@ -17,8 +17,9 @@ export interface OpenTls {
 }
 
 /**
- * @param allowsPlain requests that are served without TLS in any case @returns null for plain HTTP
- * @throws Error that names the flag or the file and what is wrong with it
+ * @param allowsPlain selects requests that are always served without TLS
+ * @returns null if TLS is not configured
+ * @throws Error that names the invalid flag or file
  */
 export async function openApiTls(
   { paths, isOptional }: ApiTls,
@@ -27,7 +28,7 @@ export async function openApiTls(
 ): Promise<OpenTls | null> {
   const whole = wholePaths(paths, "tls");
   if (whole === null) {
-    if (isOptional) throw new Error("--tls-optional goes with --tls-cert, --tls-key and --tls-ca");
+    if (isOptional) throw new Error("--tls-optional requires --tls-cert, --tls-key and --tls-ca");
     return null;
   }
   const files = await watchTlsFiles(() => readTlsFiles(whole, null, Date.now(), "tls"), tracer);

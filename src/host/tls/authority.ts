@@ -1,4 +1,5 @@
-// A cluster's own authority: makes keys and certificates without openssl, and signs what members ask for.
+// The cluster's certificate authority (CA). Generates keys and certificates without openssl, and signs certificate
+// requests.
 import "reflect-metadata";
 import type { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
@@ -21,7 +22,7 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as con
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3_650;
 const CERTIFICATE_DAYS = 365;
-/** Clocks of machines differ. */
+/** Certificates are backdated to allow for clock skew. */
 const EARLIER_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
@@ -33,9 +34,9 @@ export interface KeyPair {
 
 export interface Subject {
   readonly name: string;
-  /** What its holder may do as a caller; nobody knows it as one if left out. */
+  /** The holder's role. A certificate without one cannot authenticate a client. */
   readonly role?: string;
-  /** DNS names and IP addresses by which it is called. */
+  /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
 }
 
@@ -55,13 +56,13 @@ export async function createAuthority(name: string, nowMs: number): Promise<KeyP
   return { cert: pem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** A key of its own, and a certificate for it. */
+/** Generates a key and a certificate for it. */
 export async function issue(authority: KeyPair, subject: Subject, nowMs: number): Promise<KeyPair> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   return { cert: await sign(authority, subject, keys.publicKey, nowMs), key: await keyPem(keys.privateKey) };
 }
 
-/** What a machine asks with for a certificate of its own; the key never leaves it. */
+/** Generates a key and a certificate signing request. The key never leaves the machine. */
 export async function requestCertificate(
   name: string,
 ): Promise<{ readonly request: string; readonly key: string }> {
@@ -74,7 +75,10 @@ export async function requestCertificate(
   return { request: request.toString("pem"), key: await keyPem(keys.privateKey) };
 }
 
-/** What the request says of names does not count. @throws Error if it was not made with the key that it names */
+/**
+ * Ignores the names in the request and uses `subject`.
+ * @throws Error if the request's signature does not match its key
+ */
 export async function signRequest(
   authority: KeyPair,
   request: string,
@@ -82,7 +86,7 @@ export async function signRequest(
   nowMs: number,
 ): Promise<string> {
   const asked = new Pkcs10CertificateRequest(request);
-  if (!(await asked.verify())) throw new Error("the request's signature is wrong");
+  if (!(await asked.verify())) throw new Error("the request's signature is invalid");
   return sign(authority, subject, await asked.publicKey.export(), nowMs);
 }
 
@@ -94,7 +98,7 @@ async function sign(
 ): Promise<string> {
   const issuer = new X509Certificate(authority.cert);
   const [der] = PemConverter.decode(authority.key);
-  if (der === undefined) throw new Error("the authority's key is no PEM");
+  if (der === undefined) throw new Error("the CA key is not in PEM format");
   const signingKey = await crypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
   const certificate = await X509CertificateGenerator.create({
     ...lifetime(nowMs, CERTIFICATE_DAYS),

@@ -1,5 +1,5 @@
-// A member's certificate, its key and the authority that signs the members' certificates, read and checked before the
-// member starts: what is wrong with them is said then, and not by connections that fail.
+// Reads and validates a member's certificate, key and CA before startup, so that errors are reported then rather than
+// as failed connections.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { textOf } from "../../contract/text-bytes.ts";
@@ -21,8 +21,9 @@ export interface TlsFiles {
 export type TlsFlags = "raft" | "tls";
 
 /**
- * @param member whose certificate it has to be; null for any @param nowMs wall time
- * @throws Error that names the file and what is wrong with it
+ * @param member the name that the certificate must have; null for any
+ * @param nowMs wall time
+ * @throws Error that names the invalid file and the problem
  */
 export async function readTlsFiles(
   paths: TlsPaths,
@@ -41,7 +42,7 @@ export async function readTlsFiles(
   const names = namesOf(certificate);
   if (member !== null && !names.includes(member)) {
     throw new Error(
-      `--${flags}-cert ${paths.cert} is a certificate of ${names.join(", ") || "nobody"}, not of this member: ` +
+      `--${flags}-cert ${paths.cert} was issued to ${names.join(", ") || "no name"}, not to this member: ` +
         `"${member}" must be its common name or one of its DNS names`,
     );
   }
@@ -49,12 +50,15 @@ export async function readTlsFiles(
     throw new Error(`--${flags}-key ${paths.key} is not the key of --${flags}-cert ${paths.cert}`);
   }
   if (nowMs > Date.parse(certificate.validTo)) {
-    throw new Error(`--${flags}-cert ${paths.cert} has expired at ${certificate.validTo}`);
+    throw new Error(`--${flags}-cert ${paths.cert} expired at ${certificate.validTo}`);
   }
   return { cert, key, ca };
 }
 
-/** All three, or null if none is given. @throws Error that says which is missing */
+/**
+ * Returns all three paths, or null if none is set.
+ * @throws Error that names the missing flags
+ */
 export function wholePaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags): TlsPaths | null {
   if (cert !== undefined && key !== undefined && ca !== undefined) return { cert, key, ca };
   const names = [
@@ -65,14 +69,14 @@ export function wholePaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags
   const missing = names.filter(({ path }) => path === undefined).map(({ name }) => name);
   if (missing.length === names.length) return null;
   throw new Error(
-    `--${flags}-cert, --${flags}-key and --${flags}-ca go together; ${missing.join(" and ")} is not given`,
+    `--${flags}-cert, --${flags}-key and --${flags}-ca must be used together; missing: ${missing.join(" and ")}`,
   );
 }
 
-/** What a certificate proves: its common names and its DNS names. */
+/** Returns a certificate's common names and DNS names. */
 export function namesOf(certificate: Pick<X509Certificate, "subject" | "subjectAltName">): readonly string[] {
   const common = [...certificate.subject.matchAll(/^CN=(.+)$/gm)].map(([, name = ""]) => name);
-  // A name with a comma or a quote in it stands in quotes; such a name is nobody's.
+  // A name that contains a comma or a quote is quoted. Such names are ignored.
   const bare = (certificate.subjectAltName ?? "").replaceAll(/"(?:[^"\\]|\\.)*"/g, "");
   const dns = [...bare.matchAll(/(?:^|, )DNS:([^,]+)/g)].map(([, name = ""]) => name);
   return [...new Set([...common, ...dns])];

@@ -1,9 +1,9 @@
-// What an operator hands to a new machine: where the masters are, how to know them, and a token that lets an agent join.
+// The invitation that an operator passes to a new agent: the masters' addresses, the CA's digest and a join token.
 
 export interface Invitation {
   /** `host:port` of each. */
   readonly masters: readonly string[];
-  /** SHA-256 of the authority's certificate, hexadecimal. */
+  /** The SHA-256 of the CA certificate, in hexadecimal. */
   readonly authority: string;
   readonly token: string;
 }
@@ -14,11 +14,11 @@ export function invitationText(invitation: Invitation): string {
   return PREFIX + Buffer.from(JSON.stringify(invitation)).toString("base64url");
 }
 
-/** @throws Error for a text that is none */
+/** @throws Error if the text is not a valid invitation */
 export function readInvitation(text: string): Invitation {
   const plain = text.trim();
   if (!plain.startsWith(PREFIX))
-    throw new Error(`an invitation begins with ${PREFIX}: make one with tepui agents invite`);
+    throw new Error(`an invitation begins with ${PREFIX}: create one with tepui agents invite`);
   try {
     const { masters, authority, token } = JSON.parse(
       Buffer.from(plain.slice(PREFIX.length), "base64url").toString("utf8"),
@@ -26,7 +26,7 @@ export function readInvitation(text: string): Invitation {
     if (Array.isArray(masters) && typeof authority === "string" && typeof token === "string")
       return { masters: masters.map(String), authority, token };
   } catch {
-    // It is cut off, or mistyped.
+    // Truncated or mistyped; reported below.
   }
-  throw new Error("the invitation is damaged: copy it whole, or make another with tepui agents invite");
+  throw new Error("the invitation is malformed: copy all of it, or create another with tepui agents invite");
 }

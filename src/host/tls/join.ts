@@ -1,4 +1,5 @@
-// An agent's certificate by invitation: asked for once, kept in the work folder, and renewed while the agent runs.
+// Obtains an agent's certificate with an invitation, stores it in the work directory, and renews it while the agent
+// runs.
 import { createHash, X509Certificate } from "node:crypto";
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,17 +13,17 @@ import { type Invitation, readInvitation } from "./invitation.ts";
 
 const ANSWER_TIMEOUT_MS = 10_000;
 const RENEWAL_INTERVAL_MS = 3_600_000;
-/** Of its life: what is left when a certificate is renewed. */
+/** A certificate is renewed when this fraction of its lifetime remains. */
 const RENEWED_AT = 1 / 3;
 
 export interface Joined {
   readonly masters: readonly string[];
   readonly tls: TlsPaths;
-  /** Renews the certificate in time. */
+  /** Starts renewing the certificate before it expires. */
   keepUp(tracer: Tracer): void;
 }
 
-/** What the operator says of the machine; the rest is found out. */
+/** The operator's settings. Unset values are detected. */
 export interface ToldOfMachine {
   readonly hostname: string | undefined;
   readonly ip: string | undefined;
@@ -45,11 +46,14 @@ export async function joinFrom(
 
 interface Member {
   readonly name: string;
-  /** Names and addresses at which others call it. */
+  /** The host names and addresses for the certificate. */
   readonly hosts: readonly string[];
 }
 
-/** Asks for a certificate unless the folder has one that is of use. @throws Error that says what to do */
+/**
+ * Requests a certificate unless the directory has a usable one.
+ * @throws Error if joining fails
+ */
 async function joinCluster(text: string, folder: string, self: Member): Promise<Joined> {
   const invitation = readInvitation(text);
   const tls = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem"), ca: join(folder, "ca.pem") };
@@ -60,11 +64,12 @@ async function joinCluster(text: string, folder: string, self: Member): Promise<
   const usedBefore = await readFile(used, "utf8").catch(() => token);
   await mkdir(folder, { recursive: true, mode: 0o700 });
   try {
-    // Another invitation is for an agent whose certificate is of no use any more, though it looks good from here.
+    // A new invitation forces a new certificate, because the current one may be unusable although it looks valid
+    // locally.
     if (!isMember || usedBefore !== token) await joinBy(invitation, tls, await asBefore(self, tls.cert));
     await writeFile(used, token, { mode: 0o600 });
   } catch (error) {
-    // One that could not be used now is tried again at the next start.
+    // An existing member continues, and retries the invitation at its next start.
     if (!isMember) throw error;
   }
   return {
@@ -84,7 +89,10 @@ async function joinBy(invitation: Invitation, tls: TlsPaths, self: Member): Prom
   await renew(tls, masters, self, { ca }, authorizationHeaders(headerOf({ kind: "bearer", token })));
 }
 
-/** The machine may be called otherwise by now; the agent's id belongs to the name on its certificate, whether that holds or not. */
+/**
+ * Keeps the name of the previous certificate, even an invalid one. The agent id is bound to that name, and the host
+ * name may have changed.
+ */
 async function asBefore(self: Member, cert: string): Promise<Member> {
   try {
     const known = certificateFacts(new X509Certificate(await readFile(cert)));
@@ -94,7 +102,10 @@ async function asBefore(self: Member, cert: string): Promise<Member> {
   }
 }
 
-/** One that has expired, has lost its key or is another cluster's would keep the agent out for good. */
+/**
+ * False if the certificate has expired, has lost its key or belongs to another cluster. The masters would never accept
+ * it.
+ */
 async function hasJoined(tls: TlsPaths, { authority }: Invitation): Promise<boolean> {
   return await readTlsFiles(tls, null, Date.now(), "tls").then(
     ({ ca }) => digestOf(ca.toString("utf8")) === authority,
@@ -140,15 +151,15 @@ async function renew(
     [tls.cert, cert],
   ] as const;
   for (const [path, text] of files) await writeFile(`${path}.partial`, text, { mode: 0o600 });
-  // A key and a certificate that do not belong together are of no use: nothing slow comes between the two.
+  // Rename the files back to back, because a mismatched key and certificate are unusable.
   for (const [path] of files) await rename(`${path}.partial`, path);
 }
 
-/** Nobody is trusted before the certificate that comes has been found to be the one that the invitation means. */
+/** Fetches the CA certificate over unverified TLS, and checks it against the invitation's digest. */
 async function authorityOf(master: string, { authority }: Invitation): Promise<string> {
   const pem = await ask(`http://${master}/tepui/v1/authority`, { trust: {}, isUnknown: true });
   if (digestOf(pem) === authority) return pem;
-  throw new Error(`${master} is not of the cluster that the invitation is for`);
+  throw new Error(`${master} does not belong to the cluster that issued the invitation`);
 }
 
 export function digestOf(pem: string): string {
@@ -167,18 +178,18 @@ async function fromAny(
       failures.push(error instanceof Error ? error.message : String(error));
     }
   }
-  throw new Error(`joining the cluster has failed: ${failures.join("; ")}`);
+  throw new Error(`failed to join the cluster: ${failures.join("; ")}`);
 }
 
 interface Question {
   readonly trust: Trust;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Whoever answers is listened to. */
+  /** Do not verify the server's certificate. */
   readonly isUnknown?: true;
 }
 
-/** Masters that do not lead send to the one that does. */
+/** Followers redirect to the leader. */
 const REDIRECTS_MAX = 3;
 
 function ask(url: string, question: Question, redirects = 0): Promise<string> {
@@ -207,7 +218,7 @@ function ask(url: string, question: Question, redirects = 0): Promise<string> {
       },
       trust,
     );
-    asked.once("timeout", () => asked.destroy(new Error("no answer in time")));
+    asked.once("timeout", () => asked.destroy(new Error("request timed out")));
     asked.once("error", (error) => reject(new Error(`${url}: ${error.message}`)));
     asked.end(body);
   });

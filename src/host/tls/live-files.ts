@@ -1,5 +1,5 @@
-// Certificates as the files hold them now: a renewed one is taken up without a restart. Files that are wrong, or half written,
-// change nothing but the log.
+// Reloads certificate files, so that renewal needs no restart. Invalid or partially written files are logged and
+// ignored.
 import type { Tracer } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 
@@ -12,7 +12,10 @@ export interface LiveTlsFiles {
   stop(): void;
 }
 
-/** @param read checks what it has read @throws what `read` throws, now */
+/**
+ * @param read reads and validates the files
+ * @throws the error of the first `read`
+ */
 export async function watchTlsFiles(
   read: () => Promise<TlsFiles>,
   tracer: Tracer,
@@ -31,7 +34,7 @@ export async function watchTlsFiles(
       tracer.info("certificates renewed");
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason !== fault) tracer.warn("certificates not renewed: the earlier ones stay", { reason });
+      if (reason !== fault) tracer.warn("failed to reload the certificates; keeping the previous ones", { reason });
       fault = reason;
     }
   }

@@ -1,6 +1,6 @@
-// The masters' network with both sides authenticated: frames over TLS 1.3, every certificate signed by the cluster's own
-// authority. A certificate proves its common name and its DNS names; Raft demands that a member's id is among them.
-// Names of hosts play no part, so that a member may move.
+// The masters' network with mutual authentication: frames over TLS 1.3, with certificates signed by the Raft CA. Raft
+// requires a member's id to be the certificate's common name or one of its DNS names. Host names are not checked, so
+// that a member can move.
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { readAddress } from "../../kernel/address.ts";
 import type { Network, Tracer } from "../../kernel/ports.ts";
@@ -8,10 +8,10 @@ import { acceptSocket, dialledConnection, failedDial, listenOn } from "../tcp-ne
 import { namesOf, type TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
-/** A connection whose TLS handshake is not done by then is closed. */
+/** A connection is closed if its TLS handshake takes longer. */
 const TLS_HANDSHAKE_TIMEOUT_MS = 5_000;
 
-/** Renewed certificates count for connections from then on. */
+/** Renewed certificates apply to new connections. */
 export function createTlsNetwork(files: Pick<LiveTlsFiles, "current" | "onChange">, tracer: Tracer): Network {
   return {
     dial(address, handler) {
@@ -31,7 +31,7 @@ export function createTlsNetwork(files: Pick<LiveTlsFiles, "current" | "onChange
       files.onChange((renewed) => server.setSecureContext(settingsOf(renewed)));
       server.on("tlsClientError", (error, socket) => {
         tracer.warn("raft.unknown-peer", { from: socket.remoteAddress, reason: error.message });
-        // Node leaves it open when the handshake takes too long.
+        // Node leaves the socket open after a handshake timeout.
         socket.destroy();
       });
       return listenOn(server, address);

@@ -1,4 +1,4 @@
-// An API's port with TLS: what begins like a TLS handshake is decrypted, all else is handed on as it is.
+// An API port that accepts both TLS and plain connections, depending on the first byte.
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
@@ -8,21 +8,21 @@ import type { Tracer } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
-/** A connection whose TLS handshake is not done by then is closed. */
+/** A connection is closed if its TLS handshake takes longer. */
 const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
-/** With which every TLS connection begins: a record that belongs to a handshake. */
+/** The first byte of every TLS connection: the record type of a handshake. */
 const HANDSHAKE_RECORD = 0x16;
 
 export interface TlsPortOptions {
   readonly files: LiveTlsFiles;
-  /** Requests that are served without TLS; none if left out. */
+  /** Selects requests that are served without TLS. By default none are. */
   readonly allowsPlain?: (request: IncomingMessage) => boolean;
   readonly tracer: Tracer;
 }
 
-/** It ends the connections that began with a certificate which holds no more. */
+/** A TLS port that can close the connections of revoked client certificates. */
 export interface EndingTlsPort extends TlsPort {
-  /** @param isRevoked by the certificate's id */
+  /** @param isRevoked takes a certificate id */
   endRevoked(isRevoked: (id: string) => boolean): void;
 }
 
@@ -34,7 +34,7 @@ export function createTlsPort({ files, allowsPlain = () => false, tracer }: TlsP
       for (const socket of encrypted) {
         const shown = shownOn(socket);
         if (shown === undefined || !isRevoked(shown.id)) continue;
-        tracer.info("connection ended: its certificate is revoked", { id: shown.id, name: shown.name });
+        tracer.info("connection closed: its certificate is revoked", { id: shown.id, name: shown.name });
         socket.destroy();
       }
     },
@@ -64,7 +64,7 @@ export function createTlsPort({ files, allowsPlain = () => false, tracer }: TlsP
   };
 }
 
-/** Clients need no certificate; those that have one are known by it. */
+/** A client certificate is optional. If present, it identifies the client. */
 function tlsServer(files: LiveTlsFiles, serve: (socket: Socket) => void, tracer: Tracer): Server {
   const options = {
     requestCert: true,
@@ -84,7 +84,7 @@ function contextOf({ cert, key, ca }: TlsFiles): SecureContextOptions {
   return { cert, key, ca, minVersion: "TLSv1.2" };
 }
 
-/** The first byte stays where it is. A connection on which none has come yet stays, unless its peer is done. */
+/** Peeks at the first byte without consuming it. An idle connection stays open until the peer closes it. */
 function whenBegun(socket: Socket, begin: (first: number) => void): void {
   const end = () => socket.destroy();
   const look = () => {

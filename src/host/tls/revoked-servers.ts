@@ -1,9 +1,12 @@
-// Whoever calls a master or an agent hangs up, before it has said anything, on one whose certificate was revoked.
+// Makes a client reject a master or agent with a revoked certificate, before it sends any data.
 import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { certificateId } from "../../contract/certificate-facts.ts";
 
-/** For `checkServerIdentity` of a TLS connection. @param isRevoked by the certificate's id */
+/**
+ * Returns a `checkServerIdentity` function for a TLS connection.
+ * @param isRevoked takes a certificate id
+ */
 export function refusingRevoked(
   isRevoked: (id: string) => boolean,
 ): (host: string, certificate: PeerCertificate) => Error | undefined {

@@ -1,4 +1,4 @@
-// The masters' side of `tepui agent --join`: signs certificates of agents with the authority's key.
+// The master's side of `tepui agent --join`: signs agent certificates with the CA key.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
@@ -11,10 +11,10 @@ import type { LiveTlsFiles } from "./live-files.ts";
 const ROLE = "agent";
 
 /**
- * @param keyPath of the authority whose certificate is `--tls-ca`
- * @param mastersHosts names and addresses at which masters are called
- * @param addressesOf a name, none if nobody knows it
- * @throws Error if the key is another authority's
+ * @param keyPath the key of the CA in `--tls-ca`
+ * @param masterHosts the masters' host names and addresses
+ * @param resolveHost returns no addresses for an unknown name
+ * @throws Error if the key belongs to another CA
  */
 export async function openSigner(
   keyPath: string,
@@ -22,7 +22,10 @@ export async function openSigner(
   mastersHosts: () => readonly string[],
   addressesOf: (host: string) => Promise<readonly string[]> = addressesByName,
 ): Promise<CertificateSigner> {
-  /** As the files are now: an authority is renewed while masters run. @throws Error if the key is another one's */
+  /**
+   * Reads the CA on each use, because it can be renewed while the master runs.
+   * @throws Error if the key does not match
+   */
   const authorityNow = async (): Promise<KeyPair> => {
     const key = await readFile(keyPath, "utf8");
     const { ca } = files.current();
@@ -40,7 +43,7 @@ export async function openSigner(
     async sign({ request, name, hosts }, from) {
       for (const host of hosts.filter(isMasters))
         if (!(await addressesOf(host)).includes(from.replace(/^::ffff:/, "")))
-          return err(`${host} is a master's: only an agent on its machine may have that name`);
+          return err(`${host} belongs to a master: only an agent on that machine may use this name`);
       const { signRequest } = await import("./authority.ts");
       try {
         const authority = await authorityNow();
@@ -52,7 +55,7 @@ export async function openSigner(
   };
 }
 
-/** One spelling of each: clients take names and addresses for the same whatever their case, zeros or last dot. */
+/** Normalizes a host, because clients ignore case, leading zeros and a trailing dot when they compare hosts. */
 function plainHost(host: string): string {
   if (isIP(host) !== 6) return host.toLowerCase().replace(/\.$/, "");
   const plain = new URL(`http://[${host}]`).hostname.slice(1, -1);
@@ -65,7 +68,7 @@ function plainHost(host: string): string {
 
 const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
 
-/** Whether this master's own certificate has the name. Loopback is every machine's own. */
+/** Whether this master's certificate covers the host. Loopback names are excluded, because every machine has them. */
 function isNamedBy(cert: Buffer, host: string): boolean {
   if (LOOPBACK.includes(host)) return false;
   const own = new X509Certificate(cert);
