@@ -1,4 +1,5 @@
-// The report of `tepui why` in words, from general to particular: what is asked about, its turn, then agent by agent.
+// Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
+// each agent.
 
 import { pushAll } from "../kernel/lists.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
@@ -14,12 +15,12 @@ type RoleRefusal = Extract<Verdict, { kind: "refused" }>["reasons"][number];
 type QuotaBound = Extract<RoleRefusal["reason"], { kind: "quota" }>["bounds"][number];
 type ConstraintFailure = Extract<RoleRefusal["reason"], { kind: "constraint" }>["failures"][number];
 
-/** Agents of one kind of verdict that are listed one by one. */
+/** How many agents are listed per kind of verdict. */
 const AGENTS_SHOWN_MAX = 10;
 
 export function whyText(report: Report): readonly string[] {
   const lines = [...aboutFramework(report), ...aboutTask(report)];
-  // A task that runs has what it asked for: of offers, only its framework's own are in question.
+  // A running task needs no offers, so the allocation details are omitted.
   if (report.roles !== null && report.task?.state !== "TASK_RUNNING")
     pushAll(lines, [
       "",
@@ -30,7 +31,7 @@ export function whyText(report: Report): readonly string[] {
   if (report.orders !== undefined)
     pushAll(lines, [
       "",
-      "Operators have asked for:",
+      "Recent operator actions:",
       ...report.orders.map((order) => `  ${orderText(order)}`),
     ]);
   return lines;
@@ -43,10 +44,10 @@ function aboutFramework({ framework, at }: Report): string[] {
       ? "is connected"
       : connection.kind === "disconnected"
         ? `has been disconnected for ${span(at - connection.since)}: it gets no offers until it subscribes again`
-        : `is completed since ${time(connection.at)}: it gets no offers any more`;
+        : `completed at ${time(connection.at)}: it gets no more offers`;
   const held = offers.map(
     ({ hostname, role, resources, madeAt, optimistic }) =>
-      `  it holds an ${optimistic === true ? "optimistic offer" : "offer"} of ${hostname} for role ${role} since ${span(at - madeAt)}: ${resources}`,
+      `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${hostname} for role ${role} for ${span(at - madeAt)}: ${resources}`,
   );
   return [`Framework "${name}" (${id}) ${state}.`, ...shown(held)];
 }
@@ -55,60 +56,60 @@ function aboutTask({ task, at }: Report): string[] {
   if (task === null) return [];
   const where = task.hostname ?? task.agentId;
   const lines = [
-    `Task ${task.id} is ${task.state} on ${where}, launched ${span(at - task.launchedAt)} before: ${task.resources}.`,
+    `Task ${task.id} is ${task.state} on ${where}, launched ${span(at - task.launchedAt)} ago: ${task.resources}.`,
   ];
   if (task.group !== undefined) lines.push(groupText(task.group));
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
-  if (task.killAsked) lines.push("  its framework has asked for its end");
+  if (task.killAsked) lines.push("  its framework has requested a kill");
   if (task.unacknowledged !== null) {
-    lines.push(`  its framework has not acknowledged ${task.unacknowledged}: later updates wait for that`);
+    lines.push(`  its framework has not acknowledged ${task.unacknowledged}, which blocks later updates`);
   }
   return lines;
 }
 
-/** Only an offer that has room for all of it can take it. */
+/** A task group needs a single offer that fits all its tasks. */
 function groupText({ size, taskIds, resources }: NonNullable<NonNullable<Report["task"]>["group"]>): string {
   const more = size - taskIds.length;
   const names = `${taskIds.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  return `  it belongs to a group that is launched as a whole (${names}), which needs ${resources}`;
+  return `  it belongs to a task group (${names}), which needs ${resources}`;
 }
 
 function aboutRole({ role, status, share, levels, waiting }: Role, at: number): string[] {
   const own =
     share.resource === null
-      ? "it holds nothing there"
-      : `its share there is ${percent(share.numerator / share.denominator)} (of all ${share.resource})`;
+      ? "it has no resources in this role"
+      : `its dominant share is ${percent(share.numerator / share.denominator)} (of all ${share.resource})`;
   const waits = waiting === undefined ? [] : [waitingText(waiting, at)];
   return [`Role ${role}: ${STATUS_TEXTS[status]}; ${own}.`, ...waits, ...levels.map(aboutLevel)];
 }
 
-/** Where optimistic offers are made. */
+/** Only with optimistic offers. */
 function waitingText({ since, seesAllFrom }: NonNullable<Role["waiting"]>, at: number): string {
   const waited = `  it has had no offer for ${span(at - since)}`;
   return at >= seesAllFrom
-    ? `${waited}: it is shown what others hold without using it`
-    : `${waited}: in ${span(seesAllFrom - at)} it is shown what others hold without using it`;
+    ? `${waited}: it is also offered resources that other frameworks hold unused`
+    : `${waited}: in ${span(seesAllFrom - at)} it will also be offered resources that other frameworks hold unused`;
 }
 
 const STATUS_TEXTS: { readonly [Status in Role["status"]]: string } = {
   competes: "it competes for offers",
-  suppressed: "it has suppressed offers; REVIVE brings them back",
+  suppressed: "it has suppressed offers; REVIVE resumes them",
   left: "it has left the role and gets no offers there",
   inactive: "it is not connected",
 };
 
 function aboutLevel({ name, position, chance, of, ahead, own }: Level): string {
   if (position === null)
-    return `  ${name} is one of ${of} whose turns are drawn, first with a chance of ${percent(chance ?? 0)}${weightText(own.weight)}`;
+    return `  ${name} is one of ${of} in random order, first with a chance of ${percent(chance ?? 0)}${weightText(own.weight)}`;
   const turn = `  ${name} is number ${position} of ${of}, with ${percent(own.weightedShare)}${weightText(own.weight)}`;
   if (ahead.length === 0) return turn;
   const others = ahead.map((other) => `${other.name} ${percent(other.weightedShare)}`);
   const more = position - 1 - ahead.length;
-  return `${turn}; before it: ${others.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return `${turn}; ahead of it: ${others.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 function weightText(weight: number): string {
-  return weight === 1 || weight === 1_000 ? "" : ` (by its weight of ${weight / 1_000})`;
+  return weight === 1 || weight === 1_000 ? "" : ` (weight ${weight / 1_000})`;
 }
 
 function aboutAgents(report: Report): string[] {
@@ -132,7 +133,7 @@ function aboutAgents(report: Report): string[] {
   return [...lines, ...needsHint(report)];
 }
 
-/** Why a framework refuses what is free is known to itself; mostly it is too little. */
+/** The master does not know why a framework declines an offer. Usually the offer is too small. */
 function needsHint({ agents, wanted }: Report): string[] {
   const refuses = agents.some(
     ({ verdict }) =>
@@ -140,7 +141,7 @@ function needsHint({ agents, wanted }: Report): string[] {
       (verdict.kind === "closed" && verdict.own.some(isOwnRefusal)),
   );
   return wanted === "" && refuses
-    ? ['What its next task lacks there is shown with --needs, such as --needs "cpus:1;mem:128".']
+    ? ['To see what its next task lacks on each agent, use --needs, such as --needs "cpus:1;mem:128".']
     : [];
 }
 
@@ -148,7 +149,7 @@ function isOwnRefusal({ reason }: RoleRefusal): boolean {
   return reason.kind === "filter";
 }
 
-/** Its host; with the end of its id, after the cluster's, if others are there too. */
+/** The agent's host name, plus the last part of its id if other agents share the host. */
 export function agentName({ hostname, agentId }: Agent, agents: readonly Agent[]): string {
   const isAlone = agents.every((other) => other.agentId === agentId || other.hostname !== hostname);
   return isAlone ? hostname : `${hostname} (${agentId.split("-").at(-1)})`;
@@ -171,38 +172,38 @@ export function aboutAgent(agent: Agent, { at }: Report): string {
     lacksTotal !== ""
       ? `; too small even when empty, it lacks ${lacksTotal}`
       : lacksFree !== ""
-        ? `; free there is ${free || "nothing"}, it lacks ${lacksFree}`
+        ? `; it has ${free || "nothing"} free and lacks ${lacksFree}`
         : "";
   const held = lacksFree !== "" || isFull(verdict) ? holders.map((holder) => holderText(holder, at)) : [];
   return `${keptOutText(agent, at) ?? verdictText(verdict, at)}${turnsText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}`;
 }
 
 function plannedText({ unavailableFrom }: Agent): string {
-  return unavailableFrom === null ? "" : `; its machine is planned to be down from ${time(unavailableFrom)}`;
+  return unavailableFrom === null ? "" : `; its machine is scheduled for maintenance from ${time(unavailableFrom)}`;
 }
 
-/** What operators have said of it; null if they leave it to the allocator. */
+/** Describes a drained or deactivated agent. Returns null for any other. */
 function keptOutText({ keptOut, verdict }: Agent, at: number): string | null {
   if (keptOut === null || verdict.kind !== "closed" || verdict.reason.kind !== "inactive") return null;
   const since = span(at - keptOut.since);
   switch (keptOut.kind) {
     case "draining":
-      return `has been draining for ${since}: its tasks end, and nothing of it is offered`;
+      return `has been draining for ${since}: its tasks are being killed, and its resources are not offered`;
     case "drained":
-      return `has been drained (begun ${since} ago); tepui agents reactivate offers it again`;
+      return `has been drained (started ${since} ago); tepui agents reactivate offers it again`;
     case "deactivated":
       return `was deactivated ${since} ago; tepui agents reactivate offers it again`;
   }
 }
 
-/** Where turns are drawn: the order in which they were. */
+/** With the random sorter: the order that was drawn. */
 function turnsText(drawn: Agent["drawn"]): string {
   if (drawn === undefined) return "";
   const { turns, of, own } = drawn;
   const names = turns.map(({ frameworkId, role }) => `${frameworkId} (${role})`).join(", ");
   const more = of - turns.length;
-  const mine = own === null ? "its own turn did not come" : `its own was number ${own}`;
-  return `; turns drawn: ${names}${more > 0 ? ` and ${more} more` : ""}; ${mine}`;
+  const mine = own === null ? "this framework was not reached" : `this framework was number ${own}`;
+  return `; random order: ${names}${more > 0 ? ` and ${more} more` : ""}; ${mine}`;
 }
 
 function isFull(verdict: Verdict): boolean {
@@ -222,9 +223,9 @@ function holderText(
       sharedFrom === undefined
         ? ""
         : sharedFrom <= at
-          ? ", shown to others by now"
-          : `, shown to others in ${span(sharedFrom - at)}`;
-    parts.push(`holds offers of ${offered} since ${span(at - offeredSince)}${shared}`);
+          ? ", now also offered to others"
+          : `, also offered to others in ${span(sharedFrom - at)}`;
+    parts.push(`has held offers of ${offered} for ${span(at - offeredSince)}${shared}`);
   }
   return `"${name}" ${parts.join(" and ")}`;
 }
@@ -234,7 +235,7 @@ function verdictText(verdict: Verdict, at: number): string {
     case "offered":
       return `would be offered ${verdict.parts.map(partText).join(", ")}`;
     case "outranked":
-      return `goes to ${verdict.by} in role ${verdict.role}, whose turn comes first`;
+      return `goes to ${verdict.by} in role ${verdict.role}, which is ahead in the allocation order`;
     case "refused":
       return refusalTexts(verdict.reasons, at);
     case "closed":
@@ -246,7 +247,7 @@ function verdictText(verdict: Verdict, at: number): string {
 
 function partText({ role, resources, optimistic, heldBack = [] }: OfferedPart): string {
   const shared = optimistic === true ? ", optimistically: others hold some of it and may use it first" : "";
-  const less = heldBack.length === 0 ? "" : ` and no more, for ${heldBack.map(boundText).join(", and ")}`;
+  const less = heldBack.length === 0 ? "" : ` and no more, because ${heldBack.map(boundText).join(", and ")}`;
   return `for role ${role}: ${resources}${shared}${less}`;
 }
 
@@ -261,14 +262,14 @@ function closedText({ reason, also = [], own }: Extract<Verdict, { kind: "closed
     case "nobody-competes":
       return own.length > 0
         ? refusalTexts(own, at)
-        : "is kept from all who compete; agents with GPUs want the GPU_RESOURCES capability, and those in another region REGION_AWARE";
+        : "cannot be offered to any active framework; agents with GPUs require the GPU_RESOURCES capability, and agents in another region REGION_AWARE";
     case "below-minimum":
-      return own.length > 0 ? refusalTexts(own, at) : "has less free than the smallest offer";
+      return own.length > 0 ? refusalTexts(own, at) : "has less free than the minimum offer size";
     case "all-excluded":
     case "all-refused":
-      return own.length > 0 ? refusalTexts(own, at) : "is refused by everyone who competes for it";
+      return own.length > 0 ? refusalTexts(own, at) : "is declined or excluded by every framework that competes for it";
     case "cycle-full":
-      return "comes in a later cycle: one cycle makes only so many offers";
+      return "will be offered in a later cycle, because this cycle reached its offer limit";
   }
 }
 
@@ -282,33 +283,33 @@ function refusalTexts(refusals: readonly RoleRefusal[], at: number): string {
   return refusals.map(({ role, reason }) => refusalText(role, reason, at)).join("; ");
 }
 
-/** What the agent does that keeps it from the role: "has …", "is …". */
+/** Why the agent is not offered to the role, as a predicate: "has …", "is …". */
 export function refusalText(role: string, reason: RoleRefusal["reason"], at: number): string {
   switch (reason.kind) {
     case "no-gpu-capability":
-      return `has GPUs, which role ${role} gets with the GPU_RESOURCES capability only`;
+      return `has GPUs, which are offered to role ${role} only with the GPU_RESOURCES capability`;
     case "remote-region":
       return `is in the remote region ${reason.region ?? "of another master"}, and the framework is not REGION_AWARE`;
     case "not-for-it":
-      return `has nothing free for role ${role} but ${reason.free}, reserved for others, of a kind that the framework does not take, or a shared volume in use, which is not offered alone`;
+      return `has nothing free for role ${role}: the remaining ${reason.free} is reserved for other roles, of a kind that the framework does not support, or a shared volume in use, which is not offered alone`;
     case "quota":
-      return `has nothing that the quotas leave for role ${role}: ${reason.bounds.map(boundText).join(", and ")}`;
+      return `has nothing that the quotas allow for role ${role}: ${reason.bounds.map(boundText).join(", and ")}`;
     case "filter":
-      return `the framework itself refused ${reason.filter.resources} for role ${role}, for another ${span(reason.filter.until - at)}`;
+      return `the framework declined ${reason.filter.resources} for role ${role}; the filter expires in ${span(reason.filter.until - at)}`;
     case "constraint":
       return `fails the offer constraints of role ${role}: ${reason.failures.map(failureText).join(", and ")}`;
     case "minimum":
-      return `has less free than role ${role} wants of an offer: it lacks ${reason.lacks.map(quantitiesText).join(", or ")}`;
+      return `has less free than the minimum offer size of role ${role}: it lacks ${reason.lacks.map(quantitiesText).join(", or ")}`;
   }
 }
 
-/** Which quota keeps how much from a role. */
+/** Describes the quota limit or guarantee that withholds resources from a role. */
 export function boundText(bound: QuotaBound): string {
   const amount = (millis: number) => `${bound.name}:${millis / 1_000}`;
   if (bound.kind === "limit")
     return `role ${bound.role} has ${amount(bound.consumed)} of its limit ${amount(bound.limit)}`;
   const kept = `${amount(Math.min(bound.free, bound.needed))} of the ${amount(bound.free)} that is free in the cluster`;
-  // Leaders of old do not say whose they are.
+  // Older leaders do not report the roles.
   const roles = (bound.roles ?? []).map(
     ({ role, guarantee, consumed }) =>
       `role ${role}, which has ${amount(consumed)} of its guarantee ${amount(guarantee)}`,
@@ -319,8 +320,8 @@ export function boundText(bound: QuotaBound): string {
 function failureText({ constraint, value }: ConstraintFailure): string {
   const { selector, predicate } = constraint;
   const what = selector.kind === "attribute" ? `attribute ${selector.name}` : selector.kind;
-  const has = value.kind === "missing" ? "missing" : value.kind === "text" ? `"${value.text}"` : "not a text";
-  return `${what} is ${has}, wanted: ${predicateText(predicate)}`;
+  const has = value.kind === "missing" ? "missing" : value.kind === "text" ? `"${value.text}"` : "not a text attribute";
+  return `${what} is ${has}, required: ${predicateText(predicate)}`;
 }
 
 function predicateText(predicate: ConstraintFailure["constraint"]["predicate"]): string {

@@ -1,4 +1,4 @@
-// What a DNS server that is the authority for one domain says to a question (RFC 1034, 1035, 2308, 6891).
+// Builds the responses of a DNS server that is authoritative for one domain (RFC 1034, 1035, 2308, 6891).
 import {
   type Answer,
   AUTHORITATIVE_ANSWER,
@@ -21,39 +21,39 @@ import { addressRecords, joined, type ZoneRecord } from "./records.ts";
 import type { Found } from "./zone.ts";
 
 export interface Authority {
-  /** In small letters, without a point at the end. */
+  /** Lower case, without a trailing dot. */
   readonly domain: string;
-  /** How long an answer may be kept. Seconds. */
+  /** Seconds. */
   readonly ttl: number;
   find(name: string): Found;
-  /** Of the zone: grows when it changes. */
+  /** The zone's SOA serial, which increases when the zone changes. */
   serial(): number;
-  /** Those of the server itself. */
+  /** The server's own addresses. */
   addresses(): readonly string[];
-  /** Whether it knows the cluster yet. */
+  /** Whether the cluster state has been loaded. */
   isReady(): boolean;
-  /** Whether names of other domains are looked up elsewhere. */
+  /** Whether queries for other domains are forwarded. */
   readonly forwards: boolean;
 }
 
 export type Reply =
   | { readonly kind: "answer"; readonly bytes: Buffer }
-  /** The question is about another domain. */
+  /** The query is for another domain. */
   | { readonly kind: "forward" }
-  /** It was no question, or nothing that can be answered. */
+  /** The message is not a query and gets no response. */
   | { readonly kind: "none" };
 
 const RCODE = { ok: 0, formatError: 1, serverFailure: 2, noName: 3, notImplemented: 4, refused: 5 } as const;
-/** The upper part of BADVERS, which has no room in the header. */
+/** The upper bits of the extended RCODE BADVERS, which go in the OPT record. */
 const BAD_VERSION = 1;
 
-/** The server's name below the domain, and its keeper's mailbox, as Mesos-DNS has them. */
+/** The SOA's primary server and mailbox, relative to the domain, as in Mesos-DNS. */
 const SERVER = "ns1";
 const MAILBOX = "root.ns1";
-/** For servers that copy the zone. Seconds. */
+/** The SOA timers for secondary servers. Seconds. */
 const SOA_TIMES = { refresh: 60, retry: 600, expire: 86_400 };
 
-/** @param random gives numbers from 0 to 1: answers come in another order each time, so that clients spread */
+/** @param random returns numbers from 0 to 1. Answers are shuffled to spread the clients' load. */
 export function answerTo(
   message: Buffer,
   transport: "udp" | "tcp",
@@ -68,7 +68,7 @@ export function answerTo(
   if (question === undefined || others.length > 0)
     return { kind: "answer", bytes: refusalOf(message, RCODE.formatError) };
   const name = nameWithin(question.name, authority.domain);
-  // No name of ours is like that, and the question could not be repeated as it came.
+  // No name in the zone has such characters, and the question could not be echoed unchanged.
   if (name !== null && /[^!-~]|\.\./.test(question.name))
     return { kind: "answer", bytes: refusalOf(message, RCODE.noName) };
   const outcome = isKnownEdns(query)
@@ -79,7 +79,7 @@ export function answerTo(
   return { kind: "answer", bytes: fitted(query, question, shuffled, roomFor(query, transport), authority) };
 }
 
-/** The answer that says only that there is none. */
+/** Builds a header-only response with an error code. */
 export function refusalOf(message: Buffer, rcode: number = RCODE.refused): Buffer {
   const answer = Buffer.alloc(HEADER_BYTES);
   message.copy(answer, 0, 0, 2);
@@ -95,7 +95,7 @@ function isResponse(message: Buffer): boolean {
   return (message.readUInt8(2) & 0x80) !== 0;
 }
 
-/** Null if it is in another domain; empty for the domain itself. */
+/** Returns the name relative to the domain: empty for the apex, null for another domain. */
 function nameWithin(asked: string, domain: string): string | null {
   const name = asked.toLowerCase().replace(/\.$/, "");
   if (name === domain) return "";
@@ -161,7 +161,7 @@ function soaOf(name: string, authority: Authority): Answer {
   return { type: "SOA", name, ttl, data };
 }
 
-/** Addresses of what SRV records lead to, so that clients need not ask again. */
+/** The addresses of the SRV targets, as additional records, which saves the client further queries. */
 function targetsOf(
   answers: readonly Answer[],
   records: readonly ZoneRecord[],
@@ -191,7 +191,7 @@ function optOf({ additionals = [] }: Message): OptAnswer | undefined {
   return additionals.find((record) => record.type === "OPT");
 }
 
-/** Or none: there is one version only so far. */
+/** True without EDNS too. Only version 0 exists. */
 function isKnownEdns(query: Message): boolean {
   return (optOf(query)?.ednsVersion ?? 0) === 0;
 }
@@ -202,7 +202,7 @@ function roomFor(query: Message, transport: "udp" | "tcp"): number {
   return Math.min(Math.max(told, UDP_ANSWER_BYTES_DEFAULT), UDP_ANSWER_BYTES_MAX);
 }
 
-/** As much as there is room for: additional records go first, then answers, of which the client is told. */
+/** Fits the response into the size limit. Drops the additional records first, then answers, which sets the TC flag. */
 function fitted(
   query: Message,
   question: Question,
@@ -217,7 +217,7 @@ function fitted(
   const bare = encoded(outcome.answers, []);
   if (bare.length <= room) return bare;
   const empty = encoded([], [], TRUNCATED_RESPONSE).length;
-  // All answers have about the same length; a few less than would fit do no harm.
+  // Answers are about equally long, and sending slightly fewer than would fit is harmless.
   const each = Math.ceil((bare.length - empty) / outcome.answers.length);
   for (let count = Math.floor((room - empty) / each); count > 0; count--) {
     const some = encoded(outcome.answers.slice(0, count), [], TRUNCATED_RESPONSE);

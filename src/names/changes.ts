@@ -1,13 +1,13 @@
-// What a DNS server is told of the cluster. Messages are passed on as the cluster carries them, still encoded: whoever decides
-// in the cluster has no time to read them.
+// The changes that the master sends to its DNS server. Task messages stay encoded, so that the main thread need not
+// decode them.
 import type { EncodedMessage } from "../kernel/encoded.ts";
 
 export type Change =
-  /** All that follows, up to `complete`, is the whole cluster; until then what was known before goes on to be answered. */
+  /** Starts a full sync, which ends with `complete`. The previous zone is served until then. */
   | { readonly kind: "begin" }
   | { readonly kind: "complete" }
   | { readonly kind: "masters"; readonly masters: readonly MasterPlace[] }
-  /** `place` is null once it is gone. */
+  /** The address is null if the agent is gone. */
   | { readonly kind: "agent"; readonly id: string; readonly place: Place | null }
   | HealthChange
   | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkPlace | null }
@@ -18,20 +18,20 @@ export type Change =
       readonly task: RunningTask | null;
     };
 
-/** What services keep of an instance that is not known to be healthy, though it is checked. */
+/** The stored state of a service instance that has checks and is not known to be healthy. */
 export interface HealthChange {
   readonly kind: "health";
-  /** Principal and name of the store, which has the name of its framework. */
+  /** The store's principal and name. A store is named after its framework. */
   readonly owner: string;
   readonly framework: string;
-  /** Of the instance among all stores. */
+  /** Identifies the instance across all stores. */
   readonly place: string;
-  /** As it is kept, JSON; null once it is healthy, or gone. */
+  /** The stored JSON; null once the instance is healthy or gone. */
   readonly instance: string | null;
 }
 
 export interface Place {
-  /** A name or an address. */
+  /** A host name or IP address. */
   readonly host: string;
   readonly port: number;
 }
@@ -42,17 +42,17 @@ export interface MasterPlace extends Place {
 
 export interface FrameworkPlace {
   readonly name: string;
-  /** Its principal; "" without one. */
+  /** The framework's principal, or "". */
   readonly owner: string;
-  /** Where its scheduler is, as far as it says so. */
+  /** The scheduler's address, if the framework provides it. */
   readonly host: string | null;
   readonly port: number | null;
 }
 
 export interface RunningTask {
   readonly agentId: string;
-  /** TaskInfo: encoded, or a message. */
+  /** The TaskInfo, encoded or decoded. */
   readonly info: EncodedMessage | object;
-  /** The newest TaskStatus, likewise; null if there is none. */
+  /** The latest TaskStatus, encoded or decoded; null if there is none. */
   readonly status: EncodedMessage | object | null;
 }

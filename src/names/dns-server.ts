@@ -1,5 +1,4 @@
-// The sockets of a DNS server, UDP and TCP, on each of the addresses that it is to have. An address whose port is taken is told
-// of and left out.
+// The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and skipped.
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
 import { type Address, addressText, ipVersionOf } from "../kernel/address.ts";
@@ -7,7 +6,11 @@ import type { Transport } from "./forwarder.ts";
 import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "./limits.ts";
 import { StreamMessages, streamed } from "./stream-messages.ts";
 
-/** @returns what is sent back, or null for nothing. Never rejects. @param from address of who asks */
+/**
+ * Never rejects.
+ * @param from the client's address
+ * @returns the response, or null to send none
+ */
 export type Respond = (
   message: Buffer,
   transport: Transport,
@@ -15,12 +18,12 @@ export type Respond = (
 ) => Buffer | null | Promise<Buffer | null>;
 
 export interface DnsServer {
-  /** Where it listens, with the port that it got if that was 0. */
+  /** The bound addresses, with the actual port if 0 was requested. */
   readonly addresses: readonly Address[];
   close(): void;
 }
 
-/** @param onTaken gets `host:port` and why it cannot be had */
+/** @param onBindError called with the `host:port` that cannot be bound, and the reason */
 export async function startDnsServer(
   hosts: readonly string[],
   port: number,
@@ -75,7 +78,7 @@ function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> 
   const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
   const reply = async (message: Buffer, from: RemoteInfo): Promise<void> => {
     const answer = await respond(message, "udp", from.address);
-    // Who asked may be gone, and so may this server.
+    // The client or this socket may be gone by now.
     if (answer !== null) trySending(socket, answer, from);
   };
   socket.on("message", (message, from) => void reply(message, from));
@@ -93,7 +96,7 @@ function trySending(socket: UdpSocket, answer: Buffer, { port, address }: Remote
   try {
     socket.send(answer, port, address, () => undefined);
   } catch {
-    // It is closed.
+    // The socket is closed.
   }
 }
 
@@ -114,7 +117,7 @@ function openTcp(host: string, port: number, respond: Respond, connections: Set<
   });
 }
 
-/** One question after the other: more wait in the connection. */
+/** Handles one query at a time. The connection is paused meanwhile. */
 function serve(connection: Socket, respond: Respond): void {
   const from = connection.remoteAddress ?? "";
   let answered = Promise.resolve();

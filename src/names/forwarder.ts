@@ -1,4 +1,5 @@
-// Passes questions about other domains on to other servers, and their answers back as they are (RFC 5625). Nothing is kept.
+// Forwards queries for other domains to upstream servers and relays their responses unchanged (RFC 5625). There is no
+// cache.
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
@@ -13,7 +14,7 @@ const HEADER_BYTES = 12;
 const SERVER_FAILURE = 2;
 
 export class Forwarder {
-  /** Asked in this order. */
+  /** Tried in this order. */
   readonly #servers: () => readonly Address[];
   readonly #attempt: typeof askServer;
   #underWay = 0;
@@ -23,7 +24,7 @@ export class Forwarder {
     this.#servers = servers;
   }
 
-  /** @returns the answer; null if no server has one, or too many are asked already */
+  /** @returns the response; null if no server responds or too many queries are in flight */
   async ask(message: Buffer, transport: Transport): Promise<Buffer | null> {
     if (this.#underWay >= FORWARDED_MAX) return null;
     this.#underWay++;
@@ -46,12 +47,12 @@ export function askServer(message: Buffer, transport: Transport, server: Address
   return (transport === "udp" ? byUdp : byTcp)(message, server);
 }
 
-/** Another server may know better. */
+/** After a SERVFAIL the next server is tried. */
 export function isFailure(answer: Buffer): boolean {
   return (answer.readUInt8(3) & 0x0f) === SERVER_FAILURE;
 }
 
-/** From a port of its own and under an id of its own, so that nobody else can guess them and answer. */
+/** Uses a fresh port and a random id, to prevent spoofed responses. */
 function byUdp(message: Buffer, { host, port }: Address): Promise<Buffer | null> {
   const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
   return new Promise((resolve) => {
@@ -62,7 +63,7 @@ function byUdp(message: Buffer, { host, port }: Address): Promise<Buffer | null>
       socket.removeAllListeners("message").close();
       resolve(answer);
     };
-    // A closed port says so.
+    // A closed port causes an ICMP error.
     socket.once("error", () => end(null));
     socket.on("message", (answer) => {
       if (answers(answer, question)) end(withId(answer, message.readUInt16BE(0)));
@@ -96,7 +97,7 @@ function withId(message: Buffer, id: number): Buffer {
   return copy;
 }
 
-/** It has the id of the question and is an answer. */
+/** Whether the message is a response with the query's id. */
 function answers(answer: Buffer, question: Buffer): boolean {
   return (
     answer.length >= HEADER_BYTES &&

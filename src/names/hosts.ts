@@ -1,5 +1,5 @@
-// Addresses of hosts, for masters, agents and frameworks that are known by a name only. Names are looked up by the machine's own
-// means, now and then again; an address is its own.
+// Resolves the host names of masters, agents and frameworks with the system resolver, and refreshes them periodically.
+// IP addresses are used as they are.
 import { ipVersionOf } from "../kernel/address.ts";
 import { HOST_LOOKUP_INTERVAL_MS } from "./limits.ts";
 
@@ -7,7 +7,7 @@ export type Lookup = (name: string) => Promise<readonly string[]>;
 
 interface Host {
   addresses: readonly string[];
-  /** Of those who use it. */
+  /** The reference count. */
   users: number;
 }
 
@@ -17,14 +17,14 @@ export class Hosts {
   readonly #onChange: () => void;
   readonly #timer: NodeJS.Timeout;
 
-  /** @param onChange a name has other addresses than before */
+  /** @param onChange called when a host's addresses change */
   constructor(lookup: Lookup, onChange: () => void) {
     this.#lookup = lookup;
     this.#onChange = onChange;
     this.#timer = setInterval(() => this.#lookAll(), HOST_LOOKUP_INTERVAL_MS).unref();
   }
 
-  /** Gives the addresses as they are known at each call. */
+  /** `addresses` returns the currently known addresses. */
   use(host: string): { readonly addresses: () => readonly string[]; readonly release: () => void } {
     if (ipVersionOf(host) !== null) return { addresses: () => [host], release: () => undefined };
     const known = this.#hosts.get(host);
@@ -49,7 +49,7 @@ export class Hosts {
     for (const [host, entry] of this.#hosts) void this.#look(host, entry);
   }
 
-  /** What cannot be looked up now keeps what it had. */
+  /** A failed lookup keeps the previous addresses. */
   async #look(host: string, entry: Host): Promise<void> {
     const found = await this.#lookup(host).catch(() => entry.addresses);
     if (found.join() === entry.addresses.join()) return;

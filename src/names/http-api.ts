@@ -1,4 +1,4 @@
-// Mesos-DNS' HTTP API: the same names as JSON, for programs that cannot ask for SRV records.
+// Mesos-DNS' HTTP API: the same records as JSON, for programs that cannot query SRV records.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
 import { newHttpServer } from "../contract/http-server.ts";
@@ -14,9 +14,9 @@ export interface HttpApiOptions {
   readonly names: Names;
   readonly authority: Authority;
   readonly version: string;
-  /** What `/v1/config` shows, by Mesos-DNS' names. */
+  /** The response of `/v1/config`, with Mesos-DNS' field names. */
   readonly config: object;
-  /** Further names under which browsers may call it. */
+  /** Additional host names that browsers may use. */
   readonly allowedHosts: readonly AllowedHost[];
 }
 
@@ -49,14 +49,14 @@ interface Reply {
 }
 
 function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage): Reply {
-  if (method !== "GET" && method !== "HEAD") return refused(405, "only GET is answered here");
+  if (method !== "GET" && method !== "HEAD") return refused(405, "only GET and HEAD are supported");
   const [, version, what = "", asked = "", ...rest] = (url.split("?", 1)[0] ?? "").split("/");
   const name = decoded(asked);
   const route = version === "v1" && rest.length === 0 ? ROUTES[what] : undefined;
   if (route === undefined || name === null || route.takesName !== (name !== ""))
-    return refused(404, `there is no ${url}; there are ${PATHS}`);
+    return refused(404, `${url} not found; available paths: ${PATHS}`);
   if (route.needsCluster && !options.authority.isReady())
-    return refused(503, "this master does not know the cluster yet");
+    return refused(503, "this master has not loaded the cluster state yet");
   return { status: 200, body: route.give(options, name) };
 }
 
@@ -76,9 +76,9 @@ function isPieces(body: object): body is Generator<string> {
   return Symbol.iterator in body && !Array.isArray(body);
 }
 
-/** Of a cluster there may be hundreds of megabytes: they are made as fast as they are taken. */
+/** Streams with backpressure, because the response can be hundreds of megabytes. */
 function sendPieces(response: ServerResponse, pieces: Generator<string>): void {
-  // Who goes away in the middle ends it.
+  // A client disconnect ends the pipeline.
   pipeline(Readable.from(gathered(pieces), { objectMode: false }), response, () => undefined);
 }
 
@@ -117,7 +117,7 @@ const PATHS = Object.entries(ROUTES)
   .map(([name, route]) => `/v1/${name}${route?.takesName === true ? "/{name}" : ""}`)
   .join(", ");
 
-/** One empty entry means that there is none, as with Mesos-DNS. */
+/** As in Mesos-DNS, a single empty entry means no results. */
 function hosts({ authority }: HttpApiOptions, name: string): object {
   const host = whole(name);
   const found = recordsOf(authority, name).flatMap((record) =>
@@ -143,7 +143,7 @@ function recordsOf(authority: Authority, asked: string): readonly ZoneRecord[] {
   return name.endsWith(ending) ? authority.find(name.slice(0, -ending.length)).records : [];
 }
 
-/** With the point at the end that says so. */
+/** Adds the trailing dot of a fully qualified name. */
 function whole(name: string): string {
   return name.endsWith(".") ? name : `${name}.`;
 }
@@ -182,7 +182,7 @@ function listedTask(task: NamedTask, authority: Authority): object {
   return { name: task.facts.label, id: task.id, records };
 }
 
-/** The whole zone. */
+/** The whole zone, like a zone transfer. */
 function* axfr({ names, authority }: HttpApiOptions): Generator<string> {
   const head = {
     TTL: authority.ttl,

@@ -1,4 +1,4 @@
-// Where the address of a task is looked for, in Mesos-DNS' words.
+// The sources of a task's IP address, with Mesos-DNS' names.
 
 export const IP_SOURCES = ["netinfo", "host", "mesos", "docker"] as const;
 export type IpSource = (typeof IP_SOURCES)[number];

@@ -1,14 +1,17 @@
-// How names of tasks and frameworks become labels of DNS names: by Mesos-DNS' rules, so that clients find what they know.
+// Converts task and framework names to DNS labels by Mesos-DNS' rules, so that existing clients keep working.
 import { createHash } from "node:crypto";
 import { LABEL_CHARACTERS_MAX } from "./limits.ts";
 
-/** Of z-base-32. */
+/** The z-base-32 alphabet. */
 const DIGITS = "ybndrfg8ejkmcpqxot1uwisza345h769";
 const DIGIT_BITS = 5;
-/** Of a task's id in the name of its instance. */
+/** The length of the task id's hash in an instance name. */
 const HASH_DIGITS = 5;
 
-/** Points and underscores become hyphens, capitals small; all else that is no letter of ASCII, digit or hyphen is dropped. */
+/**
+ * Lower-cases the text, turns dots and underscores into hyphens, and drops all characters except ASCII letters, digits
+ * and hyphens.
+ */
 export function labelOf(text: string): string {
   const kept = text
     .toLowerCase()
@@ -21,7 +24,7 @@ function trimmed(label: string): string {
   return label.replace(/^-+|-+$/g, "");
 }
 
-/** A framework may have several labels: points part them. Empty if nothing is left of the name. */
+/** A framework name may contain dots, which separate labels. Returns "" if no valid characters remain. */
 export function labelsOf(name: string): string {
   return name
     .split(".")
@@ -30,12 +33,12 @@ export function labelsOf(name: string): string {
     .join(".");
 }
 
-/** Of a service or a port in the name of an SRV record. The underscore counts. */
+/** The label of a service or port in an SRV name. The underscore counts toward the length limit. */
 export function serviceLabel(label: string): string {
   return `_${label.slice(0, LABEL_CHARACTERS_MAX - 1)}`;
 }
 
-/** Of one task among those of its name: `web-jhy6r-s1` runs on the agent S1. */
+/** A label that is unique to one task: `web-jhy6r-s1` runs on agent S1. */
 export function instanceLabel(label: string, taskId: string, agentId: string): string {
   const ending = `-${hashOf(taskId)}-${labelOf(agentId.slice(agentId.lastIndexOf("-") + 1))}`;
   return `${label.slice(0, LABEL_CHARACTERS_MAX - ending.length)}${ending}`;

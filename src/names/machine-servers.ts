@@ -1,11 +1,11 @@
-// The name servers that this machine asks, read anew now and then: they change with its network.
+// The system's name servers, reread periodically because they change with the network.
 import { Resolver } from "node:dns";
 import { type Address, readAddress } from "../kernel/address.ts";
 import { MACHINE_SERVERS_MS } from "./limits.ts";
 
 const DNS_PORT = 53;
 
-/** @param own addresses of the server that passes questions on: it does not ask itself */
+/** @param own the forwarding server's own addresses, which are excluded */
 export function machineServers(own: () => readonly Address[]): () => readonly Address[] {
   let servers: readonly Address[] = [];
   let readAt = Number.NEGATIVE_INFINITY;

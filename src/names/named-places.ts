@@ -1,9 +1,9 @@
-// Masters, agents and frameworks with their records, beside those of the tasks.
+// The DNS records of masters, agents and frameworks.
 import { serviceLabel } from "./labels.ts";
 import { addressRecords, joined, type Named, type ServiceRecord, type ZoneRecord } from "./records.ts";
 import { AGENTS, shelfNamed } from "./shelves.ts";
 
-/** @param addresses as they are now */
+/** @param addresses returns the current addresses */
 export function namedAgent(port: number, addresses: () => readonly string[]): Named {
   return {
     shelves: [AGENTS],
@@ -11,7 +11,7 @@ export function namedAgent(port: number, addresses: () => readonly string[]): Na
   };
 }
 
-/** @param labels of the framework; not empty */
+/** @param labels the framework's DNS name; not empty */
 export function namedFramework(
   labels: string,
   port: number | null,
@@ -29,7 +29,7 @@ export function namedFramework(
   };
 }
 
-/** @param number its place among all, from 0 on */
+/** @param number the master's 0-based position */
 export function namedMaster(
   { number, port, leads }: { readonly number: number; readonly port: number; readonly leads: boolean },
   addresses: () => readonly string[],

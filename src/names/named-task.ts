@@ -1,5 +1,5 @@
-// A running task and its records. Little is kept of each, for there are hundreds of thousands; records are made of it when
-// somebody asks.
+// The DNS records of a running task. There may be hundreds of thousands of tasks, so each stores little and its records
+// are built on demand.
 import { instanceLabel, serviceLabel } from "./labels.ts";
 import { addressRecords, joined, type Named, type ServiceRecord, type ZoneRecord } from "./records.ts";
 import { AGENTS, shelfNamed } from "./shelves.ts";
@@ -7,34 +7,34 @@ import { AGENTS, shelfNamed } from "./shelves.ts";
 export interface TaskPort {
   readonly number: number;
   readonly protocols: readonly string[];
-  /** Label; empty if it has no name. */
+  /** A DNS label; empty if the port has no name. */
   readonly name: string;
-  /** It is open at the agent's address, not at the task's. */
+  /** The port is on the agent's address rather than the task's. */
   readonly isAgents: boolean;
 }
 
-/** "unproven": it is checked, and nothing has come of it yet. */
+/** "unproven": the task has a health check without a result yet. */
 export type TaskHealth = "unhealthy" | "unproven" | "well";
 
 export interface TaskFacts {
-  /** Of its name. */
+  /** The task's name as a DNS label. */
   readonly label: string;
-  /** Its own; null for those of its agent. */
+  /** The task's own addresses; null if it uses the agent's. */
   readonly addresses: readonly string[] | null;
-  /** As the framework describes them; null if it does not. */
+  /** From the task's DiscoveryInfo; null if it lists none. */
   readonly ports: readonly TaskPort[] | null;
-  /** Those that it holds on its agent. */
+  /** The task's port resources. */
   readonly agentPorts: readonly number[];
-  /** By its Mesos checks. */
+  /** According to its Mesos health check. */
   readonly health: TaskHealth;
 }
 
-/** What the tasks of a framework, or on an agent, have in common, as it is now. */
+/** Live data that the tasks of one framework share. */
 export interface TaskHome {
-  /** Labels of the framework. */
+  /** The framework's DNS name. */
   readonly framework: string;
   agentAddresses(agentId: string): readonly string[];
-  /** By checks that the framework makes itself. */
+  /** According to the framework's own checks. */
   healthOf(taskId: string): TaskHealth;
 }
 
@@ -58,7 +58,7 @@ export class NamedTask implements Named {
     return [shelfNamed(this.facts.label, framework), shelfNamed(this.#instance, framework)];
   }
 
-  /** One that is unhealthy is found by its own name only. */
+  /** An unhealthy task resolves only by its instance name. */
   records(): readonly ZoneRecord[] {
     const health = [this.facts.health, this.#home.healthOf(this.id)];
     const isUnhealthy = health.includes("unhealthy");

@@ -1,4 +1,4 @@
-// The cluster as its names show it, kept up by changes.
+// The DNS view of the cluster, maintained by applying changes.
 import type { Change, FrameworkPlace, HealthChange, MasterPlace, Place } from "./changes.ts";
 import { Hosts, type Lookup } from "./hosts.ts";
 import type { IpSource } from "./ip-sources.ts";
@@ -15,7 +15,7 @@ export interface NamesOptions {
   readonly lookup: Lookup;
 }
 
-/** What `/v1/enumerate` lists. */
+/** An entry of `/v1/enumerate`. */
 export interface ListedFramework {
   readonly name: string;
   readonly tasks: Iterable<NamedTask>;
@@ -25,7 +25,7 @@ export class Names {
   readonly #sources: readonly IpSource[];
   readonly #hosts: Hosts;
   #current: Cluster;
-  /** The whole cluster anew, as far as it has been told. */
+  /** The zone that a full sync is building. */
   #next: Cluster | null = null;
   #changesBefore = 0;
   #isComplete = false;
@@ -36,7 +36,7 @@ export class Names {
     this.#current = new Cluster(ipSources, this.#hosts);
   }
 
-  /** Whether the whole cluster was told once. */
+  /** Whether a full sync has completed. */
   isComplete(): boolean {
     return this.#isComplete;
   }
@@ -53,7 +53,7 @@ export class Names {
     return this.#current.zone.find(name);
   }
 
-  /** Grows with every change. */
+  /** A counter that increases with every change. */
   changes(): number {
     return this.#changesBefore + this.#current.zone.changes();
   }
@@ -109,7 +109,7 @@ class Cluster {
   readonly #health = new ServicesHealth();
   #masters: readonly Held[] = [];
 
-  /** @param hosts those of the former cluster too: what it has looked up is known from the start */
+  /** @param hosts shared with the previous zone, so that resolved addresses are available immediately */
   constructor(sources: readonly IpSource[], hosts: Hosts) {
     this.#sources = sources;
     this.#hosts = hosts;
@@ -127,7 +127,7 @@ class Cluster {
     return [...this.#frameworks.values()].map(({ name, tasks }) => ({ name, tasks: tasks.values() }));
   }
 
-  /** Another one has taken its place. */
+  /** Called when a newer zone has replaced this one. */
   close(): void {
     const places = [...this.#frameworks.values()].map(({ place }) => place);
     for (const held of [...this.#masters, ...this.#agents.values(), ...places]) held?.release();
@@ -156,7 +156,7 @@ class Cluster {
     }
   }
 
-  /** Most tasks have the address of their agent; its id is kept once for all of them. */
+  /** Saves memory by sharing the agent's id and, for most tasks, its addresses. */
   #atAgent(agentId: string, facts: TaskFacts): readonly [string, TaskFacts] {
     const agent = this.#agents.get(agentId);
     const isThere = facts.addresses?.join() === agent?.addresses().join();
@@ -169,7 +169,7 @@ class Cluster {
     if (place === null) this.#agents.delete(id);
     else this.#agents.set(id, { id, ...this.#hold(place.host, (at) => namedAgent(place.port, at)) });
     this.#drop(before);
-    // Its tasks are found where it is.
+    // The records of the agent's tasks contain its addresses.
     if (this.#agentAddresses(id).join() !== addressesBefore.join()) this.zone.forgetAnswers();
   }
 
@@ -232,7 +232,7 @@ class Cluster {
     return { named, ...used };
   }
 
-  /** After its successor is held: the addresses of a host that stays are not looked up anew, and are known meanwhile. */
+  /** Call this after acquiring the replacement, so that an unchanged host keeps its resolved addresses. */
   #drop(held: Held | null | undefined): void {
     if (held == null) return;
     this.zone.remove(held.named);

@@ -1,5 +1,5 @@
-// Queries that differ only in their id, letter case or EDNS options are the same lookup. Resolvers change all three when they
-// forward, so a query that comes back through a loop is recognised only without them.
+// Queries that differ only in their id, letter case or EDNS options are the same lookup. Resolvers change all three
+// when they forward, so they must be ignored to recognize a query that returns through a loop.
 import { HEADER_BYTES } from "./read-message.ts";
 
 const ID_BYTES = 2;
@@ -27,7 +27,7 @@ export function normalizeQuery(query: Buffer): NormalizedQuery {
   return { message, key, name };
 }
 
-/** The response to an equal query, with the id and the letter case of this one. */
+/** Adapts the response to an equal query: gives it this query's id and letter case. */
 export function responseFor(query: Buffer, response: Buffer): Buffer {
   const copy = Buffer.from(response);
   query.copy(copy, 0, 0, ID_BYTES);

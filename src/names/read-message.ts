@@ -1,16 +1,16 @@
-// DNS messages from outside, read with care: a header may promise more records than there is room for, and would cost the reader
-// memory for all of them.
+// Decodes untrusted DNS messages. A header may claim more records than the message can hold, and the decoder would
+// allocate memory for all of them.
 import { type DecodedPacket, decode } from "dns-packet";
 
 export type Message = DecodedPacket & { readonly opcode?: string };
 
 export const HEADER_BYTES = 12;
-/** A name without labels, type and class. */
+/** The root name, a type and a class. */
 const QUESTION_BYTES_MIN = 5;
-/** Where the header counts questions, answers, authorities and additional records. */
+/** The header offsets of the question, answer, authority and additional counts. */
 const COUNTS = [4, 6, 8, 10];
 
-/** Null if it is none. */
+/** Returns null for a malformed message. */
 export function readMessage(bytes: Buffer): Message | null {
   if (bytes.length < HEADER_BYTES) return null;
   const promised = COUNTS.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0);

@@ -1,4 +1,4 @@
-// What names need of a task, read from its TaskInfo and its newest status.
+// Extracts the DNS-relevant data from a task's TaskInfo and latest status.
 import { decodeStored } from "../contract/encoded.ts";
 import { messageTypes } from "../contract/message-types.ts";
 import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../contract/types.ts";
@@ -8,18 +8,21 @@ import { labelOf } from "./labels.ts";
 import { PORTS_NAMED_MAX } from "./limits.ts";
 import type { TaskFacts, TaskPort } from "./named-task.ts";
 
-/** By which executors of old told the address of their container. */
+/** The status labels in which older executors reported the container's address. */
 const ADDRESS_LABELS = {
   mesos: "MesosContainerizer.NetworkSettings.IPAddress",
   docker: "Docker.NetworkSettings.IPAddress",
 } as const;
 
-/** The bridge that each machine has for itself. */
+/** The machine-local bridge network. */
 const BRIDGE = "bridge";
-/** Marathon says with it whose address a port belongs to. */
+/** Marathon's label for whether a port is on the host's or the container's address. */
 const SCOPE_LABEL = "network-scope";
 
-/** Null if it cannot be read, or nothing is left of its name. @param sources the first that has an address counts */
+/**
+ * Returns null if the task cannot be decoded or has no valid DNS label.
+ * @param sources the first one that has an address is used
+ */
 export function readTask({ info, status }: RunningTask, sources: readonly IpSource[]): TaskFacts | null {
   const task = decodeStored(messageTypes.TaskInfo, info);
   if (task === null) return null;
@@ -40,7 +43,7 @@ function isUnproven({ health_check }: TaskInfo, status: TaskStatus | null): bool
   return health_check !== undefined && status?.healthy === undefined;
 }
 
-/** Null for those of the agent. */
+/** Returns null if the task uses the agent's addresses. */
 function addressesOf(status: TaskStatus | null, sources: readonly IpSource[]): readonly string[] | null {
   for (const source of sources) {
     if (source === "host") return null;
@@ -58,7 +61,7 @@ function networkAddresses(status: TaskStatus | null): readonly string[] {
     .flatMap(({ ip_addresses = [] }) => ip_addresses.flatMap(({ ip_address = "" }) => ip_address || []));
 }
 
-/** Its addresses are of no use on other machines: its ports are published at the agent's. */
+/** Such a network is unreachable from other machines. Its ports are published on the agent's address. */
 function isBehindAgent({ name, port_mappings = [] }: NetworkInfo): boolean {
   return name === BRIDGE || port_mappings.length > 0;
 }
@@ -72,7 +75,7 @@ const TCP = ["tcp"];
 const UDP = ["udp"];
 const BOTH = ["tcp", "udp"];
 
-/** One that says nothing is open to both. */
+/** A port without a protocol gets both. */
 function protocolsOf(text: string): readonly string[] {
   const [isTcp, isUdp] = [/\btcp\b/i.test(text), /\budp\b/i.test(text)];
   return isTcp === isUdp ? BOTH : isTcp ? TCP : UDP;

@@ -1,9 +1,9 @@
-// What the zone says, without its domain: `web.marathon` stands for `web.marathon.mesos`.
+// The zone's records. Names omit the domain: `web.marathon` stands for `web.marathon.mesos`.
 import { ipVersionOf } from "../kernel/address.ts";
 
 export type ZoneRecord = AddressRecord | ServiceRecord;
 
-/** Of an instance whose checks have not said anything yet: it counts where no other is healthy. */
+/** Marks a record of an instance without a check result yet. It is served only if no instance is healthy. */
 export interface Unproven {
   readonly isUnproven?: true;
 }
@@ -17,14 +17,14 @@ export interface AddressRecord extends Unproven {
 export interface ServiceRecord extends Unproven {
   readonly type: "SRV";
   readonly name: string;
-  /** A name of the zone, without its domain too. */
+  /** Also without the domain. */
   readonly target: string;
   readonly port: number;
 }
 
-/** What has records: a task, an agent, a framework, a master. */
+/** A source of records: a task, agent, framework or master. */
 export interface Named {
-  /** Shelves of all its records (see `shelfOf`); always the same. */
+  /** The buckets of all its records (see `bucketFor`). They never change. */
   readonly shelves: readonly string[];
   records(): readonly ZoneRecord[];
 }

@@ -1,4 +1,4 @@
-// One master's answers about names, over DNS and HTTP. It is told of the cluster by `apply`.
+// A master's DNS server and its HTTP API. `apply` feeds it the cluster's changes.
 import { lookup } from "node:dns/promises";
 import type { Server } from "node:http";
 import { BlockList } from "node:net";
@@ -17,17 +17,17 @@ export interface NamesSettings {
   /** Addresses to listen on. */
   readonly hosts: readonly string[];
   readonly port: number;
-  /** Of the HTTP API; null for none. */
+  /** The HTTP API's port; null disables it. */
   readonly httpPort: number | null;
-  /** In small letters, without a point at the end. */
+  /** Lower case, without a trailing dot. */
   readonly domain: string;
   /** Seconds. */
   readonly ttl: number;
   readonly ipSources: readonly IpSource[];
-  /** Who is asked about other domains: nobody if empty, those that the machine asks if null. */
+  /** The upstream servers for other domains. Empty disables forwarding; null uses the system's name servers. */
   readonly forwarders: readonly Address[] | null;
   readonly version: string;
-  /** Further names under which browsers may call the HTTP API. */
+  /** Additional host names that browsers may use for the HTTP API. */
   readonly allowedHosts: readonly AllowedHost[];
 }
 
@@ -38,8 +38,8 @@ export interface NamesServer {
 }
 
 /**
- * @param onTaken gets `host:port` that cannot be had, and why: the rest works without it
- * @param onLoop gets `host:port` of an upstream server that forwards queries back
+ * @param onBindError called with a `host:port` that cannot be bound, and the reason; the other addresses still work
+ * @param onLoop called with the `host:port` of an upstream server that forwards queries back
  */
 export async function startNamesServer(
   settings: NamesSettings,
@@ -108,8 +108,8 @@ function respondBy(authority: Authority, forwarder: LoopSafeForwarder): Respond 
 }
 
 /**
- * Only who is in the own network gets names of other domains looked up: open to all, the server could be used to flood others
- * with answers. RFC 1918, 3927, 4193, 4291 and 6598.
+ * Only clients on private networks may have queries forwarded, because an open resolver can be abused for amplification
+ * attacks. RFC 1918, 3927, 4193, 4291 and 6598.
  */
 function isPrivate(address: string): boolean {
   const plain = address.replace(/^::ffff:/, "");
@@ -149,7 +149,7 @@ async function startHttp(
   return opened.flat();
 }
 
-/** @returns why it cannot listen; null if it does */
+/** @returns the error message, or null on success */
 function listen(server: Server, port: number, host: string): Promise<string | null> {
   return new Promise((resolve) => {
     server.once("error", (error) => resolve(error.message));

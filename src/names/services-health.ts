@@ -1,4 +1,4 @@
-// How tasks are by what services keep of their instances.
+// Task health according to the instance state that the services framework stores.
 import type { TaskHealth } from "./named-task.ts";
 
 interface KeptInstance {
@@ -12,17 +12,20 @@ interface KeptTask {
 }
 
 interface Judge {
-  /** Of the store that says so. */
+  /** The store that reported the health. */
   readonly owner: string;
   readonly framework: string;
 }
 
 export class ServicesHealth {
-  /** By the place of their instance in its store. */
+  /** Task ids by instance key. */
   readonly #tasks = new Map<string, readonly string[]>();
   readonly #judged = new Map<string, Judge & { readonly health: TaskHealth }>();
 
-  /** @param instance null if it is healthy or gone @returns ids of the tasks of which it says something else than before */
+  /**
+   * @param instance null if it is healthy or gone
+   * @returns the ids of the tasks whose health may have changed
+   */
   take(place: string, { owner, framework }: Judge, instance: string | null): readonly string[] {
     const before = this.#tasks.get(place) ?? [];
     const now = instance === null ? [] : judgedIn(instance);
@@ -34,7 +37,7 @@ export class ServicesHealth {
     return [...new Set([...before, ...ids])];
   }
 
-  /** A store says nothing of tasks of other frameworks, or of those of another principal. */
+  /** A store's reports apply only to the tasks of its own framework and principal. */
   of(taskId: string, framework: string, owner: string): TaskHealth {
     const by = this.#judged.get(taskId);
     const mayJudge = by?.framework === framework && (by.owner === owner || by.owner === "");
@@ -57,7 +60,7 @@ function judgedIn(text: string): readonly Judged[] {
   });
 }
 
-/** Whoever may write to such a store may write anything. */
+/** The value is untrusted: any client with write access to the store can set it. */
 function read(text: string): KeptInstance | null {
   try {
     const value: unknown = JSON.parse(text);

@@ -1,20 +1,22 @@
-// Where records lie: all that belong to one label of a framework are on one shelf, so that a task needs two of them and not
-// one for each of its records. Which of them a question means is seen when it is asked.
+// Records are indexed in buckets. All records for one label of a framework share a bucket, so a task needs two index
+// entries instead of one per record. A lookup filters the bucket by name.
 import { LABEL_CHARACTERS_MAX } from "./limits.ts";
 import { joined } from "./records.ts";
 
-/** Below it names mean the agent's address, whatever address the task has. */
+/** Names under this label resolve to the agent's address, even if the task has its own. */
 export const AGENTS = "slave";
-/** The same by today's word. */
+/** An alias of `slave`. */
 const AGENTS_TODAY = "agent";
 
-/** @param label of a task, or of something else that has its name directly below `parent` */
+/** @param label the label directly below `parent` */
 export function shelfNamed(label: string, parent: string): string {
-  // The label of a service is shorter by its underscore.
+  // Truncated like a service label, which has a leading underscore.
   return joined(label.slice(0, LABEL_CHARACTERS_MAX - 1), parent);
 }
 
-/** `web.marathon` for `web.marathon`, `web.marathon.slave`, `_web._tcp.marathon` and `_http._web._tcp.marathon`. */
+/**
+ * Returns `web.marathon` for `web.marathon`, `web.marathon.slave`, `_web._tcp.marathon` and `_http._web._tcp.marathon`.
+ */
 export function shelfOf(name: string): string {
   const labels = name.split(".");
   if (labels.length > 1 && labels.at(-1) === AGENTS) labels.pop();
@@ -23,7 +25,7 @@ export function shelfOf(name: string): string {
   return shelfNamed(labels[protocol - 1]?.slice(1) ?? "", labels.slice(protocol + 1).join("."));
 }
 
-/** The name by which the records know it. */
+/** Replaces the `agent` alias with `slave`, which the records use. */
 export function recordedName(name: string): string {
   if (name === AGENTS_TODAY) return AGENTS;
   if (name === `_${AGENTS_TODAY}._tcp`) return `_${AGENTS}._tcp`;

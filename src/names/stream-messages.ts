@@ -1,4 +1,4 @@
-// DNS messages on a TCP connection: each with its length before it (RFC 1035, section 4.2.2).
+// The framing of DNS messages over TCP: each is prefixed with its length (RFC 1035, section 4.2.2).
 
 const LENGTH_BYTES = 2;
 

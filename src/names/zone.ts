@@ -1,30 +1,30 @@
-// All that has a name, found by name. A change costs as much as the task that it is about; what was asked for is kept until
-// something on its shelf changes.
+// An index of all record sources by name. An update costs time proportional to one task. Lookup results are cached
+// until their bucket changes.
 import type { Named, ZoneRecord } from "./records.ts";
 import { AGENTS, recordedName, shelfOf } from "./shelves.ts";
 
 interface Shelf {
-  readonly things: Set<Named>;
-  /** By name, as they were asked for since the last change. */
+  readonly sources: Set<Named>;
+  /** The cached lookup results, by name. */
   answers: Map<string, readonly ZoneRecord[]> | null;
-  /** Of `answers`: see `forgetAnswers`. */
+  /** The zone's generation when `answers` was filled; see `invalidateCache`. */
   age: number;
 }
 
 export interface Found {
   readonly records: readonly ZoneRecord[];
-  /** There is such a name, or one below it. */
+  /** The name, or a name below it, exists. */
   readonly exists: boolean;
 }
 
 export class Zone {
   readonly #shelves = new Map<string, Shelf | Named>();
-  /** Shelves below each name that ends one, such as `marathon`. */
+  /** The number of buckets under each parent name, such as `marathon`. */
   readonly #parents = new Map<string, number>();
   #changes = 0;
   #age = 0;
 
-  /** Grows with every change. */
+  /** A counter that increases with every change. */
   changes(): number {
     return this.#changes;
   }
@@ -35,9 +35,9 @@ export class Zone {
       const there = this.#shelves.get(name);
       if (there === undefined) this.#open(name, thing);
       else if (isShelf(there)) {
-        there.things.add(thing);
+        there.sources.add(thing);
         there.answers = null;
-      } else this.#shelves.set(name, { things: new Set([there, thing]), answers: null, age: 0 });
+      } else this.#shelves.set(name, { sources: new Set([there, thing]), answers: null, age: 0 });
     }
   }
 
@@ -47,36 +47,36 @@ export class Zone {
       const there = this.#shelves.get(name);
       if (there === thing) this.#close(name);
       else if (there !== undefined && isShelf(there)) {
-        there.things.delete(thing);
+        there.sources.delete(thing);
         there.answers = null;
-        if (there.things.size === 0) this.#close(name);
+        if (there.sources.size === 0) this.#close(name);
       }
     }
   }
 
-  /** Its records have changed. */
+  /** Call this when the source's records have changed. */
   renew(thing: Named): void {
     this.remove(thing);
     this.add(thing);
   }
 
-  /** Records of many things may have changed: agents are elsewhere. */
+  /** Invalidates all cached results, for example when an agent's address changes. */
   forgetAnswers(): void {
     this.#changes++;
     this.#age++;
   }
 
-  /** @param asked in small letters, without the domain */
+  /** @param queried lower case, without the domain */
   find(asked: string): Found {
     const name = recordedName(asked);
     const records = this.#recordsOf(name);
     return { records, exists: records.length > 0 || this.#exists(name) };
   }
 
-  /** Each name with all its records, while others may change. */
+  /** Yields each name with its records. The zone may change during iteration. */
   *all(): Generator<readonly [string, readonly ZoneRecord[]]> {
     for (const [name, there] of this.#shelves) {
-      const records = [...(isShelf(there) ? there.things : [there])].flatMap((thing) => thing.records());
+      const records = [...(isShelf(there) ? there.sources : [there])].flatMap((thing) => thing.records());
       const here = new Set(records.map((record) => record.name).filter((each) => shelfOf(each) === name));
       for (const each of here) yield [each, answersAmong(records.filter((record) => record.name === each))];
     }
@@ -90,13 +90,13 @@ export class Zone {
     there.age = this.#age;
     const known = there.answers.get(name);
     if (known !== undefined) return known;
-    const records = recordsNamed(name, there.things);
-    // Names that are none would fill it.
+    const records = recordsNamed(name, there.sources);
+    // Empty results are not cached, because queries for arbitrary names would fill the cache.
     if (records.length > 0) there.answers.set(name, records);
     return records;
   }
 
-  /** Of a name without records: a service whose instances are all unhealthy is there, and so is what others end in. */
+  /** Whether a name without records exists: a service whose instances are all unhealthy, or a parent of other names. */
   #exists(name: string): boolean {
     const labels = name.split(".");
     const services = labels.filter((label) => label.startsWith("_")).length;
@@ -125,16 +125,16 @@ export class Zone {
 }
 
 function isShelf(there: Shelf | Named): there is Shelf {
-  return "things" in there;
+  return "sources" in there;
 }
 
-function recordsNamed(name: string, things: Iterable<Named>): readonly ZoneRecord[] {
+function recordsNamed(name: string, sources: Iterable<Named>): readonly ZoneRecord[] {
   return answersAmong(
-    [...things].flatMap((thing) => thing.records().filter((record) => record.name === name)),
+    [...sources].flatMap((thing) => thing.records().filter((record) => record.name === name)),
   );
 }
 
-/** Each once, for instances on one agent share its address; and none that is unproven beside others. */
+/** Removes duplicates, since instances on one agent share its address. Drops unproven records if there are others. */
 function answersAmong(records: readonly ZoneRecord[]): readonly ZoneRecord[] {
   const proven = records.filter(({ isUnproven }) => isUnproven !== true);
   const some = proven.length > 0 ? proven : records;

@@ -1,4 +1,4 @@
-// A data folder has one writer; a lock whose holder is dead holds nobody up. Both ways of locking, with real processes.
+// A data directory has one writer, and a dead holder's lock is ignored. Tests both locking methods with real processes.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -36,22 +36,22 @@ async function holder(program: string): Promise<ChildProcess> {
   return child;
 }
 
-describe.each(["flock", "no-such-program"])("a folder locked by %s", (program) => {
-  it("is refused to a second process, which is told who has it", async () => {
+describe.each(["flock", "no-such-program"])("a directory locked by %s", (program) => {
+  it("rejects a second process and names the holder", async () => {
     const other = await holder(program);
     const refused = lockFolder(folder, { program });
     await expect(refused).rejects.toBeInstanceOf(FolderInUse);
     await expect(refused).rejects.toThrow(`process ${other.pid}`);
   });
 
-  it("is free again as soon as its holder was killed", async () => {
+  it("is released when its holder is killed", async () => {
     const other = await holder(program);
     other.kill("SIGKILL");
     await once(other, "exit");
     await (await lockFolder(folder, { program })).release();
   });
 
-  it("is refused within one process as well, until it is released", async () => {
+  it("also rejects a second lock in the same process until it is released", async () => {
     const lock = await lockFolder(folder, { program });
     await expect(lockFolder(folder, { program })).rejects.toBeInstanceOf(FolderInUse);
     await lock.release();
@@ -59,7 +59,7 @@ describe.each(["flock", "no-such-program"])("a folder locked by %s", (program) =
   });
 });
 
-describe("a lock by name", () => {
+describe("a lock file", () => {
   const program = "no-such-program";
   const change = async (facts: object): Promise<void> => {
     const path = join(folder, "lock.holder");
@@ -69,27 +69,27 @@ describe("a lock by name", () => {
     await writeFile(path, JSON.stringify({ ...(held as object), ...facts }));
   };
 
-  it("of before the machine's last start counts for nothing", async () => {
+  it("is ignored after a reboot", async () => {
     await change({ bootId: "another" });
     await (await lockFolder(folder, { program })).release();
   });
 
-  it("of an earlier process with the same number counts for nothing", async () => {
+  it("is ignored if its pid has been reused", async () => {
     await change({ startTicks: "1" });
     await (await lockFolder(folder, { program })).release();
   });
 
-  it("of another machine is believed", async () => {
+  it("from another machine is honored", async () => {
     await change({ host: "elsewhere.example" });
     await expect(lockFolder(folder, { program })).rejects.toThrow("elsewhere.example");
   });
 });
 
-describe("a lock by name in another container, where process ids mean other processes", () => {
+describe("a lock file from another PID namespace", () => {
   const program = "no-such-program";
   const path = (): string => join(folder, "lock.holder");
 
-  /** Another process holds it; to us it looks like one of another pid namespace. */
+  /** Starts a holder that appears to be in another PID namespace. */
   async function elsewhere(facts: object = {}): Promise<ChildProcess> {
     const other = await holder(program);
     const held: unknown = JSON.parse(await readFile(path(), "utf8"));
@@ -98,8 +98,8 @@ describe("a lock by name in another container, where process ids mean other proc
     return other;
   }
 
-  it("is believed while its holder listens, and counts for nothing afterwards", async () => {
-    // Longer than a socket's path may be.
+  it("is honored while its holder listens on the socket, and ignored afterwards", async () => {
+    // Longer than the limit for socket paths.
     folder = join(folder, "long".repeat(30));
     const other = await elsewhere();
     await expect(lockFolder(folder, { program })).rejects.toBeInstanceOf(FolderInUse);
@@ -111,17 +111,17 @@ describe("a lock by name in another container, where process ids mean other proc
     folder = join(folder, "..");
   });
 
-  it("is believed if it cannot be asked", async () => {
+  it("is honored if the holder cannot be checked", async () => {
     await elsewhere({ socket: null });
     await expect(lockFolder(folder, { program })).rejects.toThrow("remove");
   });
 });
 
-describe("a process with the program and one without", () => {
+describe("one process with flock and one without", () => {
   it.each([
     ["flock", "no-such-program"],
     ["no-such-program", "flock"],
-  ])("do not both get the folder: %s, then %s", async (first, second) => {
+  ])("never both acquire the directory: %s, then %s", async (first, second) => {
     const other = await holder(first);
     await expect(lockFolder(folder, { program: second })).rejects.toThrow(`process ${other.pid}`);
     other.kill("SIGKILL");
@@ -129,7 +129,7 @@ describe("a process with the program and one without", () => {
     await (await lockFolder(folder, { program: second })).release();
   });
 
-  it("know how they have it, and the second kind is warned of", async () => {
+  it("report their locking method, with a warning for the lock file", async () => {
     const warnings: unknown[] = [];
     const tracer = { ...silentTracer, warn: (...line: unknown[]) => void warnings.push(line) };
     for (const [program, by] of [

@@ -1,4 +1,4 @@
-// Arbitrary messages of any type of the schema, in canonical form: nothing empty, nothing undefined.
+// Generates arbitrary messages of any schema type, in canonical form: no empty lists or maps, and no undefined fields.
 
 import type {
   FieldDescriptor,
@@ -10,7 +10,7 @@ import type {
 import { fc } from "../../support/seeded.ts";
 
 const INT64_MAX = 2n ** 63n - 1n;
-/** Below this depth only required fields are made, so that messages end. */
+/** From this depth on only required fields are generated, so that recursion ends. */
 const DEPTH_MAX = 4;
 const ITEMS_MAX = 2;
 
@@ -62,7 +62,7 @@ function arbitraryValue(type: FieldType, depth: number): fc.Arbitrary<unknown> {
   return type.kind === "enum" ? fc.constantFrom(...Object.keys(type.enum.numbers)) : scalars[type.scalar];
 }
 
-/** The message with the defaults that Mesos writes in JSON: the reference for what comes back from JSON. */
+/** Adds the defaults that Mesos writes in JSON. This is the expected result of a JSON round trip. */
 export function withJsonDefaults(type: MessageDescriptor, message: UntypedMessage): UntypedMessage {
   const full: UntypedMessage = {};
   for (const field of type.fields) {

@@ -1,4 +1,4 @@
-// The rules of Mesos' encodings, one by one, and the surprises found in the recordings.
+// The rules of Mesos' JSON and protobuf encodings, including quirks found in the recordings.
 import { describe, expect, it } from "vitest";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
 import { JSON_DEPTH_MAX, PROTOBUF_DEPTH_MAX } from "../../../src/contract/limits.ts";
@@ -20,15 +20,15 @@ type Refusal = readonly [string, MessageDescriptor, unknown, string];
 
 const framework = { user: "root", name: "x" };
 
-describe("JSON as it is written", () => {
-  it("spells out explicit defaults that are not deprecated", () => {
+describe("JSON encoding", () => {
+  it("writes explicit defaults of non-deprecated fields", () => {
     expect(encodeJson(types.FrameworkInfo, framework)).toBe(
       '{"user":"root","name":"x","failover_timeout":0.0,"checkpoint":false}',
     );
     expect(encodeJson(types.EnvironmentVariable, { name: "A" })).toBe('{"name":"A","type":"VALUE"}');
   });
 
-  it("gives doubles a decimal point, and infinities and NaN as text", () => {
+  it("writes doubles with a decimal point, and infinities and NaN as strings", () => {
     const scalar = (value: number) => encodeJson(types.ValueScalar, { value });
     expect(scalar(2)).toBe('{"value":2.0}');
     expect(scalar(-0)).toBe('{"value":-0.0}');
@@ -39,23 +39,23 @@ describe("JSON as it is written", () => {
     expect(scalar(Number.NaN)).toBe('{"value":"NaN"}');
   });
 
-  it("gives 64-bit integers as bare numbers, exactly", () => {
+  it("writes 64-bit integers as exact bare numbers", () => {
     const nanoseconds = 1_795_387_654_208_038_017n;
     expect(encodeJson(types.TimeInfo, { nanoseconds })).toBe('{"nanoseconds":1795387654208038017}');
     expect(read(types.TimeInfo, '{"nanoseconds":1795387654208038017}')).toEqual({ nanoseconds });
   });
 
-  it("gives bytes as base64", () => {
+  it("writes bytes as base64", () => {
     expect(encodeJson(types.UUID, { value: new Uint8Array([255, 254, 1]) })).toBe('{"value":"//4B"}');
   });
 
-  it("leaves out empty lists and maps, but for the lists that Mesos always writes", () => {
+  it("omits empty lists and maps, except the lists that Mesos always writes", () => {
     expect(encodeJson(types.Labels, { labels: [] })).toBe("{}");
     expect(encodeJson(types.OfferFiltersResourceQuantities, { quantities: {} })).toBe("{}");
     expect(encodeJson(types.MasterResponseGetExecutors, {})).toBe('{"executors":[]}');
   });
 
-  it("refuses a message of ours that does not fit its type", () => {
+  it("throws on a message that does not match its type", () => {
     const wrong = (type: string) => encodeJson(types.ValueRange, JSON.parse(`{"begin":${type},"end":1}`));
     expect(() => wrong("-1")).toThrow(InvariantError);
     expect(() => wrong("0.5")).toThrow(InvariantError);
@@ -67,14 +67,14 @@ describe("JSON as it is written", () => {
   });
 });
 
-describe("JSON as it is read", () => {
-  it("ignores unknown fields and takes null as not set", () => {
+describe("JSON decoding", () => {
+  it("ignores unknown fields and treats null as unset", () => {
     expect(read(types.FrameworkInfo, { ...framework, nonsense: { a: [1] }, principal: null })).toEqual(
       framework,
     );
   });
 
-  it("takes numbers and booleans that come as text", () => {
+  it("accepts numbers and booleans as strings", () => {
     expect(read(types.ValueRange, { begin: "31000", end: "32000" })).toEqual({ begin: 31000, end: 32000 });
     expect(read(types.FrameworkInfo, { ...framework, checkpoint: "true" })).toEqual({
       ...framework,
@@ -87,14 +87,14 @@ describe("JSON as it is read", () => {
     });
   });
 
-  it("takes a lone value for a list", () => {
+  it("accepts a single value for a repeated field", () => {
     expect(read(types.FrameworkInfo, { ...framework, roles: "ads" })).toEqual({
       ...framework,
       roles: ["ads"],
     });
   });
 
-  it("drops an unknown name of an optional enum, refuses that of a required one", () => {
+  it("drops an unknown value of an optional enum, and rejects one of a required enum", () => {
     expect(read(types.SchedulerCall, { type: "revive" })).toEqual({});
     expect(read(types.Attribute, { name: "a", type: "NONE" })).toBe(
       "Failed to convert JSON into Attribute protobuf: Failed to find enum for 'NONE'",
@@ -102,7 +102,7 @@ describe("JSON as it is read", () => {
     expect(read(types.SchedulerCall, { type: "toString" })).toEqual({});
   });
 
-  it("keeps the last of the fields of a oneof", () => {
+  it("keeps the last field of a oneof", () => {
     const capability = { mount: {}, access_mode: { mode: "SINGLE_NODE_WRITER" }, block: {} };
     expect(read(types.VolumeSourceCSIVolumeVolumeCapability, capability)).toEqual({
       access_mode: { mode: "SINGLE_NODE_WRITER" },
@@ -110,7 +110,7 @@ describe("JSON as it is read", () => {
     });
   });
 
-  it("takes a map's key for what it is, whatever its name", () => {
+  it("accepts any map key as an ordinary key", () => {
     const text = '{"quantities":{"__proto__":{"value":1},"constructor":{"value":2}}}';
     const value = read(types.OfferFiltersResourceQuantities, text) as { quantities: object };
     expect(Object.keys(value.quantities)).toEqual(["__proto__", "constructor"]);
@@ -202,27 +202,27 @@ describe("JSON as it is read", () => {
     ],
     ["a double beyond a double", types.ValueScalar, '{"value":1e999}', "Value out of range"],
     ["two missing fields", types.ValueRange, {}, "Missing required fields: begin, end"],
-  ] satisfies readonly Refusal[])("refuses %s", (_name, descriptor, json, reason) => {
+  ] satisfies readonly Refusal[])("rejects %s", (_name, descriptor, json, reason) => {
     const type = untyped(descriptor);
     const name = type.fullName.split(".").at(-1);
     expect(read(type, json)).toBe(`Failed to convert JSON into ${name} protobuf: ${reason}`);
   });
 
-  it("names missing fields by their whole path", () => {
+  it("reports missing fields with their full path", () => {
     const operations = [{ launch: { task_infos: [{ name: "t", task_id: {}, agent_id: { value: "a" } }] } }];
     expect(read(types.SchedulerCall, { accept: { operations } })).toBe(
       "Failed to convert JSON into Call protobuf: Missing required fields: accept.operations[0].launch.task_infos[0].task_id.value",
     );
   });
 
-  it("bounds the nesting", () => {
+  it("limits the nesting depth", () => {
     const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels);
     expect(read(types.SchedulerCall, `{"unknown":${nested(JSON_DEPTH_MAX - 1)}}`)).toEqual({});
     expect(read(types.SchedulerCall, `{"unknown":${nested(JSON_DEPTH_MAX)}}`)).toMatch(/JSON: Nested deeper/);
     expect(read(types.SchedulerCall, nested(100_000))).toMatch(/JSON: Nested deeper/);
   });
 
-  it("takes text of ten megabytes, and refuses it where it does not belong", () => {
+  it("accepts a 10 MB string, and rejects it in a field of another type", () => {
     const long = "x".repeat(10 * 1024 * 1024);
     expect(read(types.FrameworkID, { value: long })).toEqual({ value: long });
     expect((read(types.ValueScalar, { value: long }) as string).length).toBeLessThan(1024);
@@ -231,19 +231,19 @@ describe("JSON as it is read", () => {
   });
 });
 
-describe("protobuf as it is read", () => {
+describe("protobuf decoding", () => {
   const hex = (text: string) => new Uint8Array(Buffer.from(text.replaceAll(" ", ""), "hex"));
   const call = (text: string) => decodeProtobuf(types.SchedulerCall, hex(text));
   const refused = { ok: false, error: "Failed to parse body into Call protobuf" };
 
-  it("skips unknown fields, groups, unknown enum values and fields of another wire type", () => {
+  it("skips unknown fields, groups, unknown enum values and fields with the wrong wire type", () => {
     expect(call("1005 b0060f")).toEqual({ ok: true, value: { type: "REVIVE" } });
     expect(call("1005 b306 0801 b406")).toEqual({ ok: true, value: { type: "REVIVE" } });
     expect(call("107f")).toEqual({ ok: true, value: {} });
     expect(call("1005 1200")).toEqual({ ok: true, value: { type: "REVIVE" } });
   });
 
-  it("merges a message that comes in pieces", () => {
+  it("merges repeated occurrences of a message field", () => {
     const pieces = hex("0a03 0a0161 0a00");
     expect(decodeProtobuf(types.SchedulerCall, pieces)).toEqual({
       ok: true,
@@ -261,7 +261,7 @@ describe("protobuf as it is read", () => {
     expect(decodeProtobuf(types.Value, range).ok).toBe(false);
   });
 
-  it("takes numbers of a list packed or one by one", () => {
+  it("accepts packed and unpacked repeated numbers", () => {
     const statuses = { port: 80, statuses: [200, 404] };
     expect(decodeProtobuf(types.HealthCheckHTTPCheckInfo, hex("0850 20c801 209403"))).toEqual({
       ok: true,
@@ -273,7 +273,7 @@ describe("protobuf as it is read", () => {
     });
   });
 
-  it("gives a map's entry without value the empty one", () => {
+  it("gives a map entry without a value the default value", () => {
     expect(
       decodeProtobuf(types.VolumeSourceCSIVolumeStaticProvisioning, hex("0a0176 1204 1a020801 2a03 0a016b")),
     ).toEqual({
@@ -286,7 +286,7 @@ describe("protobuf as it is read", () => {
     });
   });
 
-  it("refuses what is cut off, has impossible lengths or ends a group that never began", () => {
+  it("rejects truncated input, invalid lengths and unmatched group ends", () => {
     expect(call("10")).toEqual(refused);
     expect(call("0a05 0a0161")).toEqual(refused);
     expect(call("0affffffff07")).toEqual(refused);
@@ -296,12 +296,12 @@ describe("protobuf as it is read", () => {
     expect(call("10ffffffffffffffffffffff01")).toEqual(refused);
   });
 
-  it("refuses a message without its required fields, and required enums that are unknown", () => {
+  it("rejects missing required fields and unknown values of required enums", () => {
     expect(call("0a00")).toEqual(refused);
     expect(decodeProtobuf(types.Attribute, hex("0a0161 107f")).ok).toBe(false);
   });
 
-  it("refuses integers beyond 2^53, but for nanoseconds", () => {
+  it("rejects integers above 2^53, except nanoseconds", () => {
     const value = 2 ** 53;
     const big = encodeProtobuf(types.TimeInfo, { nanoseconds: BigInt(value) });
     expect(decodeProtobuf(types.TimeInfo, big)).toEqual({
@@ -315,7 +315,7 @@ describe("protobuf as it is read", () => {
     });
   });
 
-  it("bounds the nesting of messages and of unknown groups", () => {
+  it("limits the nesting depth of messages and unknown groups", () => {
     const nested = (levels: number) => {
       let id: ContainerID = { value: "leaf" };
       for (let level = 0; level < levels; level++) id = { value: "x", parent: id };
@@ -326,14 +326,14 @@ describe("protobuf as it is read", () => {
     expect(call("b306".repeat(100_000))).toEqual(refused);
   });
 
-  it("keeps no hold of the bytes it was given", () => {
+  it("keeps no reference to the input bytes", () => {
     const bytes = encodeProtobuf(types.UUID, { value: new Uint8Array([1, 2, 3]) });
     const read = decodeProtobuf(types.UUID, bytes);
     bytes.fill(0);
     expect(read).toEqual({ ok: true, value: { value: new Uint8Array([1, 2, 3]) } });
   });
 
-  it("gives bytes of the same kind whether a Buffer or an array came in", () => {
+  it("returns the same type of bytes for Buffer and Uint8Array input", () => {
     const bytes = encodeProtobuf(types.UUID, { value: new Uint8Array([1, 2, 3]) });
     const read = decodeProtobuf(types.UUID, Buffer.from(bytes));
     expect(read.ok && read.value.value.constructor).toBe(Uint8Array);
@@ -341,14 +341,14 @@ describe("protobuf as it is read", () => {
 });
 
 describe("enums", () => {
-  it("have their numbers at run time", () => {
+  it("expose their numbers at run time", () => {
     expect(enumNumbers.TaskState.TASK_STAGING).toBe(6);
     expect(Object.keys(enumNumbers.OperationState)).toHaveLength(10);
     expect(Object.keys(enumNumbers.TaskStatusReason)).toHaveLength(35);
   });
 });
 
-it("half of a surrogate pair in JSON becomes the replacement character, as it would on its way through the log", () => {
+it("replaces a lone surrogate in JSON with U+FFFD, as writing it to the log would", () => {
   const half = decodeJson(types.TaskID, '{"value":"a\\ud800b"}');
   expect(half).toEqual({ ok: true, value: { value: "a\ufffdb" } });
   const whole = decodeJson(types.TaskID, '{"value":"\\ud83d\\ude00"}');

@@ -1,4 +1,4 @@
-// Statuses as they are carried: what a master reads of them, and that nothing is lost or believed that is not there.
+// Encoded statuses: the fields that the master reads, lossless round trips, and rejection of malformed input.
 
 import { describe, expect, it } from "vitest";
 import { STATUSES_PER_FRAME_MAX } from "../../../src/contract/agent-protocol.ts";
@@ -40,8 +40,8 @@ function read(status: TaskStatus) {
   return readStatus(Buffer.from(bytes), data);
 }
 
-describe("a status in bytes", () => {
-  it("is the same message after it was carried", () => {
+describe("an encoded status", () => {
+  it("survives a round trip", () => {
     fc.assert(
       fc.property(anyStatus, (status) => {
         const carried = read(status);
@@ -54,7 +54,7 @@ describe("a status in bytes", () => {
     );
   });
 
-  it("gives the facts that are in it", () => {
+  it("yields its summary", () => {
     fc.assert(
       fc.property(anyStatus, (status) => {
         const carried = read(status);
@@ -75,28 +75,28 @@ describe("a status in bytes", () => {
     );
   });
 
-  it("that brings its data within it has it beside it", () => {
+  it("has embedded data moved out of its bytes", () => {
     const status = { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array([1, 2]) } as const;
     const carried = readStatus(Buffer.from(encodeProtobuf(type, status)), null);
     expect(carried.ok && [...(carried.value.status.data ?? [])]).toEqual([1, 2]);
     expect(carried.ok && decodeStatus(carried.value.status)).toEqual({ ok: true, value: status });
   });
 
-  it("with a field that nobody knows is taken without it", () => {
+  it("is accepted without its unknown fields", () => {
     const bytes = encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" });
     const carried = readStatus(Buffer.concat([bytes, Uint8Array.of(0xfa, 0x07, 0x01, 0x41)]), null);
     expect(carried.ok && [...carried.value.status.bytes]).toEqual([...bytes]);
   });
 
   it.each([1e16, -1e16, 1e300, Number.MAX_VALUE, Number.NaN])(
-    "says no time that is none: %d",
+    "has no timestamp if it is invalid: %d",
     (timestamp) => {
       const carried = read({ task_id: { value: "t" }, state: "TASK_RUNNING", timestamp });
       expect(carried).toMatchObject({ ok: true, value: { facts: { timestamp: null } } });
     },
   );
 
-  it("has text that is UTF-8, whatever came", () => {
+  it("contains only valid UTF-8, whatever the input", () => {
     const bytes = Buffer.from(
       encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING", message: "text" }),
     );
@@ -115,13 +115,13 @@ describe("a status in bytes", () => {
     ["nothing", Uint8Array.of()],
     ["no task id", encodeProtobuf(type, { task_id: { value: "" }, state: "TASK_RUNNING" })],
     ["half of one", encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" }).subarray(0, 4)],
-  ])("that is %s is an error", (_, bytes) => {
+  ])("that is %s is rejected", (_, bytes) => {
     expect(readStatus(Buffer.from(bytes), null).ok).toBe(false);
   });
 });
 
-describe("bytes that look canonical", () => {
-  it("are a message for the decoder too, and what the encoder writes of it", () => {
+describe("canonical bytes", () => {
+  it("decode, and re-encode to the same bytes", () => {
     const shortMessages = fc.tuple(anyStatus, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }));
     fc.assert(
       fc.property(shortMessages, ([status, spoilt]) => {
@@ -137,14 +137,14 @@ describe("bytes that look canonical", () => {
   it.each([
     ["a tag that takes more bytes than it needs", [0xaa, 0x00]],
     ["a tag beyond 32 bits, whose lower bits are a field's", [0xaa, 0x80, 0x80, 0x80, 0x80, 0x01]],
-  ])("have not %s", (_, tag) => {
+  ])("never have %s", (_, tag) => {
     const head = encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" });
     const message = (begin: readonly number[]) => Uint8Array.from([...head, ...begin, 3, 0x0a, 1, 0x61]);
     expect(isCanonical(type, message([0x2a]))).toBe(true);
     expect(isCanonical(type, message(tag))).toBe(false);
   });
 
-  it("are those of an agent's usual status", () => {
+  it("include an agent's typical status", () => {
     const status: TaskStatus = {
       task_id: { value: "t1" },
       state: "TASK_RUNNING",
@@ -164,8 +164,8 @@ describe("bytes that look canonical", () => {
   });
 });
 
-describe("a frame of reports", () => {
-  it("brings what was reported", () => {
+describe("a status report frame", () => {
+  it("survives a round trip", () => {
     fc.assert(
       fc.property(reports, (sent) => {
         const frame = encodeReports(sent);
@@ -181,7 +181,7 @@ describe("a frame of reports", () => {
     );
   });
 
-  it("is none if it is cut anywhere, or longer, or whatever else", () => {
+  it("is rejected if it is truncated, padded or otherwise malformed", () => {
     const one = { frameworkId: "f", latestState: "TASK_RUNNING" } as const;
     const frame = encodeReports([
       { ...one, status: { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array(3) } },
@@ -196,7 +196,7 @@ describe("a frame of reports", () => {
     );
   });
 
-  it("holds no more than a master takes", () => {
+  it("is rejected if it has too many reports", () => {
     const one = {
       frameworkId: "f",
       latestState: "TASK_RUNNING",

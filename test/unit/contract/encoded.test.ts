@@ -1,4 +1,4 @@
-// TaskInfos in their encoded form.
+// Encoded TaskInfos.
 import { describe, expect, it } from "vitest";
 import { decodeProtobuf, type EncodedForms, encodeProtobuf } from "../../../src/contract/codec.ts";
 import { encodedTaskInfo, readTaskInfo, taskInfoOf } from "../../../src/contract/encoded.ts";
@@ -18,7 +18,7 @@ function task(name: string, more: Partial<TaskInfo> = {}): TaskInfo {
 }
 
 describe("a TaskInfo", () => {
-  it("is read as it was, with the role of its offers where it names none", () => {
+  it("survives a round trip, with the offers' role as the default allocation role", () => {
     const data = Uint8Array.from({ length: 256 }, (_, byte) => byte);
     const named = {
       name: "mem",
@@ -32,7 +32,7 @@ describe("a TaskInfo", () => {
     expect(taskInfoOf(encodedTaskInfo(info), "dev")).toEqual({ ...info, resources: allocated });
   });
 
-  it("is kept as it came when a call is decoded, each under its own message", () => {
+  it("keeps its original bytes when a call is decoded", () => {
     const tasks = [task("a"), task("b", { data: new Uint8Array([0, 255]) })];
     const bytes = encodeProtobuf(messageTypes.SchedulerCall, {
       type: "ACCEPT",
@@ -45,12 +45,12 @@ describe("a TaskInfo", () => {
     expect(decoded.map((each) => forms.found?.get(each))).toEqual(tasks.map(encodedTaskInfo));
   });
 
-  it("that is none is told from one that is", () => {
+  it("is rejected if it is malformed", () => {
     expect(readTaskInfo("\u00ff" as EncodedMessage, "dev").ok).toBe(false);
     expect(readTaskInfo("" as EncodedMessage, "dev").ok).toBe(false);
   });
 
-  it("that has never been encoded is as it is", () => {
+  it("is returned unchanged if it was never encoded", () => {
     const info = task("old");
     const stored = { ...info };
     expect(taskInfoOf(stored, "dev")).toBe(stored);

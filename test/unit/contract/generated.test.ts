@@ -1,4 +1,4 @@
-// The generated files are what the generator makes of the .proto files as they are now.
+// The generated files match the current .proto files.
 import { expect, it } from "vitest";
 import { staleFiles } from "../../../scripts/generate-contract.ts";
 

@@ -1,4 +1,4 @@
-// What becomes of connections on which nothing comes, and of requests that come slowly.
+// The HTTP server's handling of idle connections and slow requests.
 import { once } from "node:events";
 import type { Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
@@ -34,12 +34,12 @@ async function answerTo(socket: Socket, text: string): Promise<string> {
   return String((await once(socket, "data"))[0]);
 }
 
-test("an idle connection stays, before and after its requests; a request that has begun has to come", async () => {
+test("keeps idle connections open before and after requests, and times out incomplete requests", async () => {
   const open = await started(10);
   const unused = await open();
   const used = await open();
   expect(await answerTo(used, GET)).not.toMatch(/^keep-alive:/im);
-  // Each of these is over when the connections above have been idle for longer than a request may take.
+  // Each of these ends after the connections above have been idle for longer than the request timeout.
   for (const begun of ["GET / HT", "POST / HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nhalf"]) {
     expect(await answerTo(await open(), begun)).toContain("408 Request Timeout");
   }
@@ -50,19 +50,19 @@ test("an idle connection stays, before and after its requests; a request that ha
   );
 });
 
-test("there are so many connections and no more, and what is no HTTP is told so", async () => {
+test("limits the number of connections, and rejects malformed requests", async () => {
   const open = await started(1);
   const first = await open();
   const second = await open();
   expect(await answerTo(second, GET)).toMatch(/503 Service Unavailable.*\(CONNECTIONS_MAX\)$/s);
   await once(second, "close");
   expect(await answerTo(first, "hello\r\n\r\n")).toContain("400 Bad Request");
-  // There is room again when the server has seen the first one's end.
+  // A slot is free again once the server has seen the first connection close.
   let answer = "";
   while (!answer.includes("served")) answer = await answerTo(await open(), GET);
 });
 
-test("a refusal names its limit", async () => {
+test("names the exceeded limit in the error response", async () => {
   const open = await started(10);
   const long = `GET / HTTP/1.1\r\nX-Fill: ${"x".repeat(33_000)}\r\n\r\n`;
   expect(await answerTo(await open(), long)).toMatch(/431 .* 32768 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);

@@ -1,4 +1,4 @@
-// The contract's JSON parser: that of the platform, but exact for long integers and with Mesos' words for errors.
+// The JSON parser behaves like JSON.parse, but keeps long integers exact and uses Mesos' error texts.
 
 import { describe, expect, it } from "vitest";
 import { type JsonValue, parseJson } from "../../../src/contract/json-parse.ts";
@@ -14,7 +14,7 @@ function outcome(text: string): { readonly value: unknown } | "error" {
   }
 }
 
-/** Long integers as the platform's parser has them. */
+/** Rounds long integers as JSON.parse does. */
 function rounded(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(rounded);
@@ -40,10 +40,10 @@ function errorOf(text: string): string {
 }
 
 describe("parseJson", () => {
-  /** In front of it, a number beyond 2^53 makes the contract's own parser do the work. */
+  /** Prepending a number above 2^53 forces the slow parser. */
   const LONG = "9007199254740993";
 
-  it("reads what the platform's parser reads, with its own parser too", () => {
+  it("accepts the same input as JSON.parse, on both paths", () => {
     fc.assert(
       fc.property(
         fc.json({ maxDepth: 6, stringUnit: "binary" }),
@@ -57,7 +57,7 @@ describe("parseJson", () => {
     );
   });
 
-  it("refuses what the platform's parser refuses", () => {
+  it("rejects the same input as JSON.parse", () => {
     const fragments = [
       "{",
       "}",
@@ -97,7 +97,7 @@ describe("parseJson", () => {
     );
   });
 
-  it("keeps a key __proto__ as a key", () => {
+  it("treats __proto__ as an ordinary key", () => {
     for (const text of ['{"__proto__":{"a":1}}', `{"__proto__":{"a":${LONG}}}`]) {
       const value = parseJson(text) as object;
       expect(Object.keys(value)).toEqual(["__proto__"]);
@@ -113,11 +113,11 @@ describe("parseJson", () => {
     ["[1,]", "syntax error at line 1 near: ]"],
     ["{} x", "Parsed JSON included non-whitespace trailing characters: x"],
     ['"open', 'syntax error at line 1 near: "open'],
-  ])("says what is wrong with %j", (text, message) => {
+  ])("reports the syntax error in %j", (text, message) => {
     expect(errorOf(text)).toBe(message);
   });
 
-  it("counts the nesting outside of strings", () => {
+  it("ignores brackets inside strings when it checks the depth", () => {
     expect(errorOf(JSON.stringify("[".repeat(JSON_DEPTH_MAX + 1)))).toBe("no error");
     expect(errorOf("[".repeat(JSON_DEPTH_MAX + 1))).toBe(
       `Nested deeper than ${JSON_DEPTH_MAX} levels (JSON_DEPTH_MAX)`,

@@ -1,4 +1,4 @@
-// The writer against protobufjs' own: the same calls give the same bytes.
+// Compares the writer with protobufjs': the same calls must give the same bytes.
 
 import protobuf from "protobufjs/minimal.js";
 import { expect, it } from "vitest";
@@ -61,7 +61,7 @@ function writeByLibrary(writer: protobuf.Writer, steps: readonly Step[]): void {
   }
 }
 
-it("writes what protobufjs writes", () => {
+it("writes the same bytes as protobufjs", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const own = new ProtobufWriter();
@@ -73,7 +73,7 @@ it("writes what protobufjs writes", () => {
   );
 });
 
-it.each([0x7f, 0x80, 0x3fff, 0x4000, 0x4_0000])("a message of %i bytes has its length before it", (size) => {
+it.each([0x7f, 0x80, 0x3fff, 0x4000, 0x4_0000])("prefixes a message of %i bytes with its length", (size) => {
   const own = new ProtobufWriter();
   own.uint(1);
   const lengthAt = own.beginMessage();

@@ -1,4 +1,4 @@
-// RecordIO: records come out as they went in, however the stream is cut, and a bad stream is an error that stays.
+// RecordIO: records survive any chunking, and errors are permanent.
 
 import { describe, expect, it } from "vitest";
 import { encodeRecord, RecordDecoder } from "../../../src/contract/record-io.ts";
@@ -24,13 +24,13 @@ describe("encodeRecord", () => {
     expect(Buffer.from(encodeRecord(bytes("hello world!"))).toString()).toBe("12\nhello world!");
   });
 
-  it("knows no empty record", () => {
+  it("throws on an empty record", () => {
     expect(() => encodeRecord(bytes(""))).toThrow(InvariantError);
   });
 });
 
 describe("RecordDecoder", () => {
-  it("gives the records of a stream cut in any way", () => {
+  it("returns the records for any chunking of the stream", () => {
     const records = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 });
     const cuts = fc.array(fc.nat({ max: 30 }), { maxLength: 20 });
     fc.assert(
@@ -48,7 +48,7 @@ describe("RecordDecoder", () => {
     );
   });
 
-  it("knows whether a record has begun", () => {
+  it("reports whether it is at a record boundary", () => {
     const decoder = new RecordDecoder();
     expect(decoder.isBetweenRecords()).toBe(true);
     decoder.push(bytes("1"));
@@ -59,7 +59,7 @@ describe("RecordDecoder", () => {
     expect(decoder.isBetweenRecords()).toBe(true);
   });
 
-  it("gives records that are copies", () => {
+  it("returns copies", () => {
     const piece = bytes("3\nabc");
     const result = new RecordDecoder().push(piece);
     piece.fill(0);
@@ -73,7 +73,7 @@ describe("RecordDecoder", () => {
     ["1a\nx", "a record's length is no number"],
     ["11\nhello world", "a record of 11 bytes, of which 10 are allowed"],
     ["99999999999999999\n", "a record's length is too long"],
-  ])("refuses %j, for good", (stream, error) => {
+  ])("rejects %j permanently", (stream, error) => {
     const decoder = new RecordDecoder(10);
     const outcomes = [...bytes(stream)].map((byte) => decoder.push(new Uint8Array([byte])));
     expect(outcomes.at(-1)).toEqual({ ok: false, error });

@@ -1,4 +1,4 @@
-// What a real Mesos and its clients put on the wire is read without loss, and what Mesos refused is refused in its words.
+// Messages recorded from a real Mesos decode without loss, and requests that Mesos rejected fail with the same text.
 import { describe, expect, it } from "vitest";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
 import { parseJson } from "../../../src/contract/json-parse.ts";
@@ -37,7 +37,7 @@ function jsonOf(type: MessageDescriptor, message: object): unknown {
   return plain(parseJson(encodeJson(type, message)));
 }
 
-/** AgentInfo's field 7 (Mesos' own `checkpoint`) is not of the v1 API: it is skipped, and so not written again. */
+/** AgentInfo's field 7 (Mesos' internal `checkpoint`) is not part of the v1 API, so it is dropped. */
 const BYTES_WITH_UNDECLARED_FIELD = new Set([
   "pairs/agentinfo-rich.json",
   "pairs/agentinfo.json",
@@ -56,7 +56,7 @@ const ANSWERS_WITH_UNDECLARED_FIELD = [
   "protobuf/operator-subscribe-stream-drain-gone.json event 0",
 ];
 
-/** They hold a name that the contract does not have, or an empty map: reading drops both. */
+/** These contain an unknown name or an empty map, both of which decoding drops. */
 const REQUESTS_WITH_UNKNOWN_NAME = [
   "operator/error-unknown-type.json request",
   "operator/update-quota-bad-role.json request",
@@ -67,7 +67,7 @@ const REQUESTS_WITH_UNKNOWN_NAME = [
   "scheduler/unknown-field-ignored.json request",
 ];
 
-/** Mesos leaves the tasks of completed frameworks out of the protobuf, but not out of the JSON. */
+/** Mesos omits the tasks of completed frameworks in protobuf, but not in JSON. */
 const DIFFERENT_CONTENT = new Set([
   "pairs/master-response-get-state.json",
   "pairs/master-response-get-tasks.json",
@@ -76,7 +76,7 @@ const DIFFERENT_CONTENT = new Set([
 describe("pairs of the same message in both encodings", () => {
   const pairs = recordedFiles().filter(([file]) => file.startsWith("pairs/"));
 
-  it("are all there", () => {
+  it("are all present", () => {
     expect(pairs).toHaveLength(68);
   });
 
@@ -93,17 +93,17 @@ describe("pairs of the same message in both encodings", () => {
   });
 });
 
-describe("answers and events", () => {
+describe("responses and events", () => {
   const answers = recordedAnswers();
   const json = answers.filter(({ body }) => body.kind === "json");
   const binary = answers.filter(({ body }) => body.kind === "protobuf");
 
-  it("are there in both encodings", () => {
+  it("exist in both encodings", () => {
     expect(json.length).toBeGreaterThan(300);
     expect(binary.length).toBeGreaterThan(20);
   });
 
-  it("in JSON are written again as they were", () => {
+  it("in JSON are re-encoded unchanged", () => {
     for (const recorded of json) {
       if (recorded.body.kind !== "json") continue;
       const again = jsonOf(recorded.type, decoded(recorded));
@@ -111,7 +111,7 @@ describe("answers and events", () => {
     }
   });
 
-  it("in protobuf are written again as they were, but for what v1 does not declare", () => {
+  it("in protobuf are re-encoded unchanged, except for fields that v1 does not declare", () => {
     const changed = binary.filter((recorded) => {
       const again = encodeProtobuf(recorded.type, decoded(recorded));
       return recorded.body.kind === "protobuf" && Buffer.compare(again, recorded.body.bytes) !== 0;
@@ -119,7 +119,7 @@ describe("answers and events", () => {
     expect(changed.map(({ source }) => source)).toEqual(ANSWERS_WITH_UNDECLARED_FIELD);
   });
 
-  it("agree in both encodings once they have been read", () => {
+  it("decode to the same message from both encodings", () => {
     for (const recorded of answers) {
       const message = decoded(recorded);
       const bytes = encodeProtobuf(recorded.type, message);
@@ -131,23 +131,23 @@ describe("answers and events", () => {
 describe("requests", () => {
   const requests = recordedRequests();
 
-  it("are there, taken and refused", () => {
+  it("include accepted and rejected ones", () => {
     expect(requests.filter(({ refusal }) => refusal !== undefined).length).toBeGreaterThan(15);
     expect(requests.filter(({ refusal }) => refusal === undefined).length).toBeGreaterThan(200);
   });
 
-  it("are refused in Mesos' words", () => {
+  it("are rejected with Mesos' error texts", () => {
     for (const request of requests.filter(({ refusal }) => refusal !== undefined)) {
       expect(decode(request), request.source).toEqual({ ok: false, error: request.refusal });
     }
   });
 
-  it("are taken without loss", () => {
+  it("are decoded without loss", () => {
     const lossy = requests.filter((request) => request.refusal === undefined && losesNames(request));
     expect(lossy.map(({ source }) => source)).toEqual(REQUESTS_WITH_UNKNOWN_NAME);
   });
 
-  it("agree in both encodings once they have been read", () => {
+  it("decode to the same message from both encodings", () => {
     for (const request of requests.filter(({ refusal }) => refusal === undefined)) {
       const message = decoded(request);
       const again = decodeProtobuf(request.type, encodeProtobuf(request.type, message));
@@ -156,7 +156,7 @@ describe("requests", () => {
   });
 });
 
-/** Whether something of the request is not there when it is written again. */
+/** Whether re-encoding the request loses any of its content. */
 function losesNames(request: Recorded): boolean {
   if (request.body.kind !== "json") return false;
   const sent = withoutEmptyLists(plain(parseJson(request.body.text)));

@@ -1,5 +1,4 @@
-// The messages in test/recorded, each with its type, for the tests of the contract. Files are read with exact integers,
-// as nanoseconds go beyond 2^53.
+// Loads the messages in test/recorded with their types. Integers are parsed exactly, because nanoseconds exceed 2^53.
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type JsonValue, parseJson } from "../../../src/contract/json-parse.ts";
@@ -12,7 +11,7 @@ export type JsonObject = { readonly [key: string]: JsonValue };
 
 /** A message as it was on the wire. */
 export interface Recorded {
-  /** File, and where in it. */
+  /** The file, and the position in it. */
   readonly source: string;
   readonly type: MessageDescriptor;
   readonly body:
@@ -20,7 +19,7 @@ export interface Recorded {
     | { readonly kind: "protobuf"; readonly bytes: Uint8Array };
 }
 
-/** A request, and the text with which it was refused if that was for its encoding. */
+/** A request, with Mesos' error text if it was rejected as malformed. */
 export interface RecordedRequest extends Recorded {
   readonly refusal: string | undefined;
 }
@@ -40,7 +39,7 @@ const agent: Endpoint = { call: messageTypes.AgentCall, response: messageTypes.A
 const scheduler: Endpoint = { call: messageTypes.SchedulerCall, event: messageTypes.SchedulerEvent };
 const executor: Endpoint = { call: messageTypes.ExecutorCall, event: messageTypes.ExecutorEvent };
 
-/** Every file of the recordings, as the path below test/recorded, with its content. */
+/** Returns each recording's path, relative to test/recorded, and its content. */
 export function recordedFiles(): readonly (readonly [string, JsonObject])[] {
   return readdirSync(DIRECTORY, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".json"))
@@ -58,7 +57,7 @@ export function recordedRequests(): readonly RecordedRequest[] {
   });
 }
 
-/** Bodies of answers, and events of streams. */
+/** Response bodies and stream events. */
 export function recordedAnswers(): readonly Recorded[] {
   return exchanges().flatMap(({ source, endpoint, response, whole }) => [
     ...(endpoint.response === undefined ? [] : bodies(`${source} response`, endpoint.response, response)),
@@ -133,7 +132,7 @@ function events(
   ].map((body, index) => ({ source: `${source} event ${index}`, type, body }));
 }
 
-/** Only refusals that come from the decoding of the body. */
+/** Returns only errors from decoding the body. */
 function refusalOf(response: JsonObject): string | undefined {
   const text = String(response.body_text ?? "");
   return /^Failed to (parse body|convert JSON) into/.test(text) ? text : undefined;
@@ -148,7 +147,7 @@ export function object(value: JsonValue | undefined): JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : {};
 }
 
-/** JSON text with integers as they are. */
+/** Serializes JSON with exact bigints. */
 export function jsonText(value: JsonValue): string {
   if (typeof value === "bigint") return value.toString();
   if (Array.isArray(value)) return `[${value.map(jsonText).join(",")}]`;
@@ -161,14 +160,14 @@ export function fromBase64(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text, "base64"));
 }
 
-/** Value without prototypes' differences, for comparisons. */
+/** Copies a value into ordinary objects, so that comparisons ignore prototypes. */
 export function plain(value: JsonValue): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(Object.entries(value as JsonObject).map(([key, item]) => [key, plain(item)]));
 }
 
-/** The JSON without empty lists, which say nothing. */
+/** Removes empty lists, which carry no information. */
 export function withoutEmptyLists(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyLists);
   if (typeof value !== "object" || value === null) return value;
@@ -176,7 +175,7 @@ export function withoutEmptyLists(value: unknown): unknown {
   return Object.fromEntries(members.map(([key, item]) => [key, withoutEmptyLists(item)]));
 }
 
-/** The JSON without the member `checkpoint` of every AgentInfo: a field of Mesos' own that the v1 API does not declare. */
+/** Removes `checkpoint` from every AgentInfo. It is internal to Mesos and not declared in the v1 API. */
 export function withoutAgentCheckpoint(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutAgentCheckpoint);
   if (typeof value !== "object" || value === null) return value;

@@ -1,4 +1,4 @@
-// Both encodings carry every message of the schema, and carry the same; nothing that comes from outside makes them throw.
+// Every message of the schema survives both encodings, and untrusted input never makes a decoder throw.
 
 import { describe, expect, it } from "vitest";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
@@ -26,7 +26,7 @@ const anyType: fc.Arbitrary<Untyped> = fc.oneof(fc.constantFrom(...types), fc.co
 const typed = anyType.chain((type) => arbitraryMessage(type).map((message) => ({ type, message })));
 
 describe("arbitrary messages", () => {
-  it("are the same after protobuf", () => {
+  it("survive a protobuf round trip", () => {
     fc.assert(
       fc.property(typed, ({ type, message }) => {
         expect(decodeProtobuf(type, encodeProtobuf(type, message))).toEqual({ ok: true, value: message });
@@ -35,7 +35,7 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("are the same after JSON, but for the defaults that JSON spells out", () => {
+  it("survive a JSON round trip, apart from the added defaults", () => {
     fc.assert(
       fc.property(typed, ({ type, message }) => {
         const value = withJsonDefaults(type, message);
@@ -45,7 +45,7 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("are written as the same JSON whether they came by JSON or protobuf", () => {
+  it("encode to the same JSON after either round trip", () => {
     fc.assert(
       fc.property(typed, ({ type, message }) => {
         const text = encodeJson(type, message);
@@ -58,7 +58,7 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("are JSON that any parser reads", () => {
+  it("encode to standard JSON", () => {
     fc.assert(
       fc.property(typed, ({ type, message }) => {
         expect(JSON.parse(encodeJson(type, message))).toBeTypeOf("object");
@@ -71,7 +71,7 @@ describe("arbitrary messages", () => {
 describe("hostile input", () => {
   const damage = fc.tuple(typed, fc.nat(), fc.nat({ max: 255 }), fc.boolean());
 
-  it("damaged protobuf gives a message or an error, and never throws", () => {
+  it("corrupt protobuf gives a message or an error, and never throws", () => {
     fc.assert(
       fc.property(damage, ([{ type, message }, at, byte, cut]) => {
         const bytes = encodeProtobuf(type, message).slice();
@@ -95,7 +95,7 @@ describe("hostile input", () => {
     );
   });
 
-  it("damaged JSON gives a message or an error, and never throws", () => {
+  it("corrupt JSON gives a message or an error, and never throws", () => {
     fc.assert(
       fc.property(damage, ([{ type, message }, at, byte, cut]) => {
         const text = encodeJson(type, message);

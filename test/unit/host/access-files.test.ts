@@ -13,7 +13,7 @@ async function folder(): Promise<string> {
   return path;
 }
 
-test("files as people and Windows save them are read, and what is wrong is said without secrets", async () => {
+test("reads hand-edited and Windows files, and reports errors without quoting secrets", async () => {
   const dir = await folder();
   const credentials = join(dir, "credentials");
   const acls = '{ /* all */ "run_tasks": [{principals: "ANY", users: "ANY"},], }';
@@ -28,7 +28,7 @@ test("files as people and Windows save them are read, and what is wrong is said 
   expect(await wrong).toBe(`${credentials}: no JSON`);
 });
 
-test("a file is taken up as it changes, and what is wrong with it changes nothing", async () => {
+test("reloads a changed file, and keeps the previous content if it is invalid", async () => {
   const path = join(await folder(), "number");
   await writeFile(path, "1");
   const told: unknown[] = [];
@@ -53,7 +53,7 @@ test.each([
   ["agents s3cret\n", { kind: "basic", principal: "agents", secret: "s3cret" }],
   ['{"principal": "agents", "secret": "s3cret"}', { kind: "basic", principal: "agents", secret: "s3cret" }],
   ["tepui_00000000_11\n", { kind: "bearer", token: "tepui_00000000_11" }],
-])("the file that says who a process is: %s", async (text, proof) => {
+])("parses a credential file: %s", async (text, proof) => {
   expect(await readOwnProof(text)).toEqual(proof);
   await expect(readOwnProof(`${text} and more s3cret`)).rejects.toThrow(/^(?!.*s3cret)/);
 });

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { openAgentAccess } from "../../../src/host/agent-access.ts";
 import { silentTracer } from "../../../src/kernel/ports.ts";
 
-test("an executor's token is good for the agent that is started again, and for no other one", async () => {
+test("an executor token is valid after an agent restart, and not on other agents", async () => {
   const folders = await Promise.all([0, 1].map(() => mkdtemp(join(tmpdir(), "tepui-token-key-"))));
   onTestFinished(async () => {
     for (const folder of folders) await rm(folder, { recursive: true });
@@ -21,12 +21,12 @@ test("an executor's token is good for the agent that is started again, and for n
   const shown = { kind: "bearer", token } as const;
   const again = await (await open(folders[0])).access?.admit(shown, true);
   expect(again).toMatchObject({ isAdmitted: true, caller: { executor: container } });
-  // It would ask the masters, and there are none.
+  // It falls back to the masters, and none are configured.
   await expect((await open(folders[1])).access?.admit(shown, true)).rejects.toThrow("no masters");
   expect((await stat(join(folders[0] ?? "", "executor-token-key"))).mode & 0o077).toBe(0);
 });
 
-test("a master that has no time to say who somebody is makes nobody a stranger, and the leader knows first", async () => {
+test("a busy master does not make authentication fail, and the leader is asked first", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
   const answers = [
     [429, "Too many calls"],

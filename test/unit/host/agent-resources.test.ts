@@ -1,4 +1,4 @@
-// What an agent advertises of what its operator configured.
+// Parsing of an agent's `--resources` and `--attributes`.
 import { describe, expect, it } from "vitest";
 import { agentResources, parseAttributes } from "../../../src/host/agent-resources.ts";
 
@@ -16,7 +16,7 @@ function cpusOf(configured: string | null): readonly unknown[] {
 }
 
 describe("--resources", () => {
-  it("takes the place of what was found, name by name", () => {
+  it("overrides detected resources by name", () => {
     const names = agentResources(MACHINE, "cpus:1").map(({ name }) => name);
     expect(cpusOf("cpus:1")).toEqual([{ name: "cpus", type: "SCALAR", scalar: { value: 1 }, role: "*" }]);
     expect(names).toContain("mem");
@@ -36,14 +36,14 @@ describe("--resources", () => {
         },
       ]),
     ],
-  ])("may reserve for roles, %s", (_how, configured) => {
+  ])("supports static reservations, %s", (_how, configured) => {
     expect(cpusOf(configured)).toEqual([
       { name: "cpus", type: "SCALAR", scalar: { value: 2 }, role: "*" },
       { name: "cpus", type: "SCALAR", scalar: { value: 1 }, role: "dev" },
     ]);
   });
 
-  it("that cannot be read is an error that says so", () => {
+  it("reports a parse error", () => {
     expect(() => agentResources(MACHINE, "[{}]")).toThrow(/^--resources: /);
     expect(() => agentResources(MACHINE, "[1")).toThrow(/^--resources: /);
     expect(() => agentResources(MACHINE, "cpus():1")).toThrow(
@@ -62,12 +62,12 @@ describe("--resources", () => {
     ["cpus:4,mem:100", /separated by ";"$/],
     ["cpus:4 mem:100", /separated by ";"$/],
     ["mem:8GB", /numbers of MB$/],
-  ])("%s is refused, with what was meant", (configured, message) => {
+  ])("rejects %s with a hint", (configured, message) => {
     expect(() => agentResources(MACHINE, configured)).toThrow(message);
   });
 
   it.each(["licenses:5", "tpus:4", "npus:4", "gps:1", "network_bandwidth:100", "zones:{a,b}"])(
-    "%s is the operator's own",
+    "accepts %s as a custom resource",
     (configured) => {
       expect(agentResources(MACHINE, configured)).toHaveLength(5);
     },
@@ -75,12 +75,12 @@ describe("--resources", () => {
 });
 
 describe("--attributes", () => {
-  it("with commas between them are refused, and not taken for one", () => {
+  it("rejects comma-separated attributes instead of parsing them as one", () => {
     expect(() => parseAttributes("rack:r1,zone:z1")).toThrow(/separated by ";"$/);
   });
 
   it.each(["rack:r1, second row", "urls:http://a:1,http://b:2", "at:12:30,late:yes"])(
-    "%s is a text with a comma",
+    "parses %s as a text value with a comma",
     (text) => {
       expect(parseAttributes(text)).toMatchObject([{ type: "TEXT" }]);
     },

@@ -1,10 +1,10 @@
-// As whom the holder of a certificate calls.
+// The principal of a client certificate.
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { shownBy } from "../../../src/contract/shown-proof.ts";
 import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
 
-test("the common name is the principal as it is, also with a comma", async () => {
+test("uses the common name as the principal, even if it contains a comma", async () => {
   const authority = await createAuthority("trial", Date.now());
   for (const name of ["kim", "Smith, Kim", "a+b", "kim\nOU=admin"]) {
     const { cert } = await issue(authority, { name, role: "viewer", hosts: [] }, Date.now());

@@ -13,19 +13,19 @@ const restored = copy("restored", [1, 1, 1, 1, 1, 1], 2);
 const lagging = copy("lagging", [1, 1, 2], 2);
 const current = copy("current", [1, 1, 2, 2], 3);
 
-test("the longest log is refused if its end was never committed", () => {
+test("rejects the longest log if its tail was never committed", () => {
   expect(lossOfRecovering(restored, [lagging, current])).toContain("Recover from current,");
 });
 
-test("a log that lags is refused although the commit index on disk does not show it", () => {
+test("rejects a lagging log even if the commit index on disk does not show the lag", () => {
   expect(lossOfRecovering(lagging, [current])).toContain("Recover from current,");
 });
 
-test("the most up-to-date log is accepted", () => {
+test("accepts the most up-to-date log", () => {
   expect(lossOfRecovering(current, [restored, lagging, current])).toBeNull();
 });
 
-test("no log is recommended if each has committed entries that the other lacks", () => {
+test("recommends no log if each has committed entries that the other lacks", () => {
   const holder = copy("holder", [1, 1, 1], 3);
   expect(lossOfRecovering(holder, [current])).toContain("None of these directories");
   expect(lossOfRecovering(current, [holder])).toContain("None of these directories");

@@ -1,4 +1,4 @@
-// A log's folder is copied whole, whatever the file systems can do.
+// A log directory is copied completely, with or without hard link support.
 import { type link, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ async function inodes(name: string): Promise<readonly number[]> {
   return Promise.all(["log", "copy"].map(async (root) => (await stat(join(folder, root, name))).ino));
 }
 
-it("links what never changes and copies what is written to", async () => {
+it("links immutable files and copies mutable ones", async () => {
   await copyTree(join(folder, "log"), join(folder, "copy"));
   for (const name of ["1.snap", "archive/2.zst"]) {
     const [from, to] = await inodes(name);
@@ -29,7 +29,7 @@ it("links what never changes and copies what is written to", async () => {
   expect(to).not.toBe(from);
 });
 
-it("copies what cannot be linked, because it is on another device or links are not to be had", async () => {
+it("copies files across devices or if hard links are unsupported", async () => {
   for (const code of ["EXDEV", "EPERM", "EMLINK"]) {
     const refuses: typeof link = () => Promise.reject(Object.assign(new Error(code), { code }));
     const to = join(folder, `copy-${code}`);
@@ -40,7 +40,7 @@ it("copies what cannot be linked, because it is on another device or links are n
   }
 });
 
-it("fails for any other reason", async () => {
+it("fails on any other link error", async () => {
   const refuses: typeof link = () => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" }));
   await expect(copyTree(join(folder, "log"), join(folder, "copy"), refuses)).rejects.toThrow("full");
 });

@@ -1,4 +1,4 @@
-// What every Disk promises, asked of the real one and of its virtual twin.
+// The Disk contract, tested against the real and the simulated implementation.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { VirtualClock } from "../log/virtual-clock.ts";
 
 interface Subject {
   readonly disk: Disk;
-  /** Awaits in the disk's own time. */
+  /** Awaits a promise, advancing the disk's clock if it is simulated. */
   readonly run: <Value>(promise: Promise<Value>) => Promise<Value>;
 }
 
@@ -42,7 +42,7 @@ describe.each([
   ["real", realDisk],
   ["virtual", virtualDisk],
 ])("the %s disk", (_name, make) => {
-  it("opens a file that is not there as an empty one", async () => {
+  it("creates a missing file when it is opened", async () => {
     const { disk, run } = await make();
     const file = await run(disk.open("a"));
     expect(await run(file.size())).toBe(0);
@@ -50,7 +50,7 @@ describe.each([
     await run(file.close());
   });
 
-  it("keeps what a file holds when it is opened again", async () => {
+  it("keeps a file's content when it is reopened", async () => {
     const { disk, run } = await make();
     const first = await run(disk.open("a"));
     await run(first.write(0, bytes("kept")));
@@ -72,7 +72,7 @@ describe.each([
     await run(file.close());
   });
 
-  it("truncates to fewer and to more bytes", async () => {
+  it("truncates to a smaller or larger size", async () => {
     const { disk, run } = await make();
     const file = await run(disk.open("a"));
     await run(file.write(0, bytes("abcdef")));
@@ -84,7 +84,7 @@ describe.each([
     await run(file.close());
   });
 
-  it("lists names of a folder only, and nothing of one that is not there", async () => {
+  it("lists only a directory's own entries, and nothing for a missing directory", async () => {
     const { disk, run } = await make();
     await run(disk.makeDirectory("one/two"));
     for (const path of ["top", "one/a", "one/two/b"]) await run((await run(disk.open(path))).close());
@@ -93,7 +93,7 @@ describe.each([
     expect(await run(disk.list("nowhere"))).toEqual([]);
   });
 
-  it("says undefined for a file that is not there", async () => {
+  it("returns undefined for a missing file", async () => {
     const { disk, run } = await make();
     expect(await run(disk.read("none"))).toBeUndefined();
   });
@@ -114,13 +114,13 @@ describe.each([
     expect(await run(disk.read("new"))).toBeUndefined();
   });
 
-  it("rejects a rename of nothing and a file in no folder", async () => {
+  it("rejects renaming a missing file and opening a file in a missing directory", async () => {
     const { disk, run } = await make();
     await expect(run(disk.rename("none", "other"))).rejects.toMatchObject({ code: "ENOENT" });
     await expect(run(disk.open("nowhere/file"))).rejects.toMatchObject({ code: "ENOENT" });
   });
 
-  it("removes a file, without complaint if there is none", async () => {
+  it("removes a file, and ignores a missing one", async () => {
     const { disk, run } = await make();
     await run((await run(disk.open("a"))).close());
     await run(disk.remove("a"));
@@ -128,7 +128,7 @@ describe.each([
     expect(await run(disk.list(""))).toEqual([]);
   });
 
-  it("lets an open file be read after its name is gone", async () => {
+  it("keeps an open file readable after it is removed", async () => {
     const { disk, run } = await make();
     const file = await run(disk.open("a"));
     await run(file.write(0, bytes("still here")));
@@ -147,7 +147,7 @@ describe.each([
     await run(file.close());
   });
 
-  it("makes a folder that is already there", async () => {
+  it("ignores creating a directory that exists", async () => {
     const { disk, run } = await make();
     await run(disk.makeDirectory("one/two"));
     await run(disk.makeDirectory("one/two"));
@@ -156,7 +156,7 @@ describe.each([
 });
 
 describe("the real disk", () => {
-  it("cannot be led out of its folder", async () => {
+  it("rejects paths outside its directory", async () => {
     const { disk } = await realDisk();
     expect(() => disk.read("../outside")).toThrow("leads out");
   });

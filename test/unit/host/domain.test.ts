@@ -5,7 +5,7 @@ import { domainInfo, readDomain } from "../../../src/host/domain.ts";
 const DOMAIN = { region: "eu", zone: "eu-1" };
 const JSON_TEXT = JSON.stringify(domainInfo(DOMAIN));
 describe("--domain", () => {
-  it("is JSON as Mesos takes it, or as its documentation writes it", () => {
+  it("accepts Mesos' JSON format and the shorthand from its documentation", () => {
     const short = '{"fault_domain": {"region": "eu", "zone": "eu-1"}}';
     for (const text of [JSON_TEXT, short]) {
       expect(readDomain(text), text).toEqual(DOMAIN);
@@ -18,7 +18,7 @@ describe("--domain", () => {
     ['{"fault_domain":{"region":{"name":"eu"}}}', "the zone must be a name"],
     ['{"fault_domain":{"region":{"name":""},"zone":{"name":"z"}}}', "the region must be a name"],
     [`{"fault_domain":{"region":"${"x".repeat(257)}","zone":"z"}}`, "1 to 256 characters"],
-  ])("%s is refused in words that help", (text, words) => {
+  ])("rejects %s with a helpful error", (text, words) => {
     expect(() => readDomain(text)).toThrow(words);
   });
 });

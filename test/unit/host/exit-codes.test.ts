@@ -1,4 +1,4 @@
-// Why a process ended can be told from its code.
+// The exit code identifies why a process exited.
 import { expect, test } from "vitest";
 import { EXIT, exitCodeOf } from "../../../src/host/exit-codes.ts";
 import { InvariantError } from "../../../src/kernel/assert.ts";

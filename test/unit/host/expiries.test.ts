@@ -1,4 +1,4 @@
-// What ends soon is said: of files, tokens and callers' certificates.
+// Warnings about certificate files, tokens and client certificates that expire soon.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import { Cluster } from "../state/cluster.ts";
 const DAY_MS = 86_400_000;
 const SILENT = { debug: () => undefined, info: () => undefined, error: () => undefined };
 
-test("a certificate file that ends soon is named in the log, one that does not is not", async () => {
+test("logs only the certificate files that expire soon", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-expiries-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const authority = await createAuthority("trial", Date.now());
@@ -29,7 +29,7 @@ test("a certificate file that ends soon is named in the log, one that does not i
   expect(watch.soon()).toMatchObject([{ what: "--tls-cert" }]);
 });
 
-test("of callers, lasting tokens and the newest certificate of a name are said", () => {
+test("reports long-lived tokens and each principal's newest certificate", () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const token = (id: string, days: number) =>
@@ -49,7 +49,7 @@ test("of callers, lasting tokens and the newest certificate of a name are said",
   certificate("lone", "agent:lone", 90);
   cluster.wait(80 * DAY_MS);
   token("login", 20);
-  // Some authorities sign for a day, and holders come with another one in time.
+  // Some CAs issue one-day certificates, which their holders renew in time.
   certificate("short", "agent:short", 1);
   const found = expiriesOfCallers(cluster.state, cluster.now, cluster.now);
   expect(found.map(({ what, name }) => `${what} ${name}`)).toEqual([

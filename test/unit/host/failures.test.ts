@@ -1,4 +1,4 @@
-// A master that ended itself can say so when it is up again.
+// A master reports its earlier fatal errors after a restart.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-test("each failure is counted by its cause, in a file that never grows", async () => {
+test("counts failures by cause in a file of fixed size", async () => {
   expect(openFailures(folder)).toEqual({ disk: 0, diverged: 0, bug: 0 });
   const { length } = await readFile(join(folder, FAILURES_FILE));
   for (const cause of ["disk", "disk", "bug"] as const) noteFailure(folder, cause);
@@ -19,7 +19,7 @@ test("each failure is counted by its cause, in a file that never grows", async (
   expect(await readFile(join(folder, FAILURES_FILE))).toHaveLength(length);
 });
 
-test("what cannot be read is begun anew, and a folder that is gone keeps nobody from ending", async () => {
+test("resets an unreadable file, and does not throw if the directory is gone", async () => {
   await writeFile(join(folder, FAILURES_FILE), '{"disk":"many"}');
   expect(openFailures(folder)).toEqual({ disk: 0, diverged: 0, bug: 0 });
   expect(() => noteFailure(join(folder, "gone"), "disk")).not.toThrow();

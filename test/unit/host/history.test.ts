@@ -1,4 +1,4 @@
-// A reader that cannot follow the log costs nobody an answer: the thread that leads gives it.
+// If the read replica cannot follow the log, the main thread serves the requests.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ const ASKED = {
   isPacked: false,
 } as const;
 
-test("where there is no log to read, lists are left to the master", async () => {
+test("falls back to the main thread if there is no log to read", async () => {
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-reader-"));
   const faults: string[] = [];
   const tracer = { ...silentTracer, error: (event: string) => void faults.push(event) };

@@ -1,4 +1,4 @@
-// What an agent's folder holds of an earlier time when it is to join.
+// Joining with a work directory that has a certificate from an earlier join.
 import { X509Certificate } from "node:crypto";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:https";
@@ -14,7 +14,7 @@ const NOW = Date.now();
 const YEARS_MS = 2 * 365 * 86_400_000;
 const SELF = { name: "agent:a1", role: "agent", hosts: ["localhost"] };
 
-/** A master that signs whatever it is asked for. */
+/** A fake master that signs every request. */
 async function mastersPort(authority: KeyPair): Promise<number> {
   const own = await issue(authority, { name: "m1", hosts: ["127.0.0.1"] }, NOW);
   const server = createServer({ cert: own.cert, key: own.key }, async (request, response) => {
@@ -33,7 +33,7 @@ async function mastersPort(authority: KeyPair): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test("a certificate that is of no use any more is replaced by invitation, a good one stays", async () => {
+test("replaces an unusable certificate and keeps a valid one", async () => {
   const [authority, other] = await Promise.all(["this", "other"].map((name) => createAuthority(name, NOW)));
   if (authority === undefined || other === undefined) throw new Error("two were made");
   const port = await mastersPort(authority);
@@ -71,7 +71,7 @@ test("a certificate that is of no use any more is replaced by invitation, a good
   }
 });
 
-test("another invitation brings another certificate, for the first may be revoked; the same one does not", async () => {
+test("requests a new certificate only for a new invitation, since the old one may be revoked", async () => {
   const authority = await createAuthority("this", NOW);
   const port = await mastersPort(authority);
   const folder = await mkdtemp(join(tmpdir(), "tepui-join-"));
@@ -86,10 +86,10 @@ test("another invitation brings another certificate, for the first may be revoke
   expect(await certificateBy("first")).toBe(first);
   const second = await certificateBy("second");
   expect(second).not.toBe(first);
-  // Who answers is not of the cluster, and the agent goes on with what it has.
+  // The server belongs to another cluster, so the agent keeps its certificate.
   const stranger = await mastersPort(await createAuthority("other", NOW));
   expect(await certificateBy("third", stranger)).toBe(second);
-  // That invitation is still to be used; and the agent stays who it is where its machine is called otherwise by now.
+  // The invitation is retried, and the agent keeps its name although its host name has changed.
   const third = await certificateBy("third", port, "renamed");
   expect(third).not.toBe(second);
   expect(new X509Certificate(third).subject).toContain("CN=agent:a1");

@@ -5,7 +5,7 @@ import { callerOfClaims, claimsOfExecutor } from "../../../src/access/claims.ts"
 import { callerByToken } from "../../../src/access/tokens.ts";
 import { claimsOf, newJwtKey, readJwtKey, signedToken } from "../../../src/host/jwt.ts";
 
-test("a token is good for the key that signed it, for as long as it says", async () => {
+test("a token is valid only with its signing key and until it expires", async () => {
   const key = readJwtKey("shared secret\n");
   const sign = (seconds: number) =>
     new SignJWT({ sub: "kim", role: "viewer" })
@@ -19,7 +19,7 @@ test("a token is good for the key that signed it, for as long as it says", async
   expect(await claimsOf("no token", key)).toBeNull();
 });
 
-test("a public key checks what its other half has signed, and is no secret to sign with", async () => {
+test("a public key verifies its private key's tokens and cannot be used as a signing secret", async () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const pem = publicKey.export({ type: "spki", format: "pem" }).toString();
   const key = readJwtKey(pem);
@@ -32,7 +32,7 @@ test("a public key checks what its other half has signed, and is no secret to si
   await expect(signedToken({ sub: "kim" }, key)).rejects.toThrow("public key");
 });
 
-test("an executor's token names its container, and no principal", async () => {
+test("an executor token names its container and no principal", async () => {
   const key = newJwtKey();
   const claims = await claimsOf(await signedToken(claimsOfExecutor("f", "e", "c"), key), key);
   expect(claims === null ? null : callerOfClaims(claims)?.executor).toEqual({
@@ -43,7 +43,7 @@ test("an executor's token names its container, and no principal", async () => {
   expect(callerOfClaims({ role: "admin" })).toBeNull();
 });
 
-test("a public key in another form is no secret that everybody knows", () => {
+test("a public key in another format is not accepted as a shared secret", () => {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const jwk = publicKey.export({ format: "jwk" });
   const wrong = [
@@ -58,7 +58,7 @@ test("a public key in another form is no secret that everybody knows", () => {
   for (const text of wrong) expect(() => readJwtKey(text)).toThrow("PEM");
 });
 
-test("a role that there is not gives nobody more than one that there is", () => {
+test("an unknown role grants no more than a known one", () => {
   for (const role of ["veiwer", ["viewer"], ""]) expect(callerOfClaims({ sub: "kim", role })).toBeNull();
   const known = { principal: "kim", role: "auditor", hash: "b".repeat(64) };
   const token = `tepui_${"a".repeat(8)}_${"b".repeat(64)}`;

@@ -1,4 +1,4 @@
-// Who is told of a certificate that the cluster does not know yet.
+// Recording client certificates that the cluster has not seen before.
 import { expect, test } from "vitest";
 import { certificatesAt } from "../../../src/host/known-certificates.ts";
 import type { Master } from "../../../src/master/types.ts";
@@ -7,7 +7,7 @@ import { CERTIFICATES_SINCE } from "../../../src/state/migrations/index.ts";
 
 const COMES = { kind: "certificate", id: "c1", name: "kim", role: "admin", expiresAt: 1_000 } as const;
 
-/** The commands that a master gets when somebody comes twice with the same one. */
+/** The commands that a master submits when a client presents the same certificate twice. */
 function toldTo(ready: boolean, format: number): readonly Command["kind"][] {
   const told: Command["kind"][] = [];
   const master = {
@@ -23,7 +23,7 @@ function toldTo(ready: boolean, format: number): readonly Command["kind"][] {
   return told;
 }
 
-test("a certificate is noted once, by a master that leads, in a log that has room for it", () => {
+test("records a certificate once, only on the leader and only if the log format supports it", () => {
   expect(toldTo(true, CERTIFICATES_SINCE)).toEqual(["note-certificate"]);
   expect(toldTo(false, CERTIFICATES_SINCE)).toEqual([]);
   expect(toldTo(true, CERTIFICATES_SINCE - 1)).toEqual([]);

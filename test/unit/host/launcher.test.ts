@@ -1,8 +1,8 @@
-// What a process that starts others hands on to them.
+// The flags that child processes inherit.
 import { expect, test } from "vitest";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 
-test("Node's flags are handed on, but for what only one command may have", () => {
+test("passes on Node's flags, except command-specific ones", () => {
   const flags = launcherCommand(["--disable-sigusr1", "--import", "x.mjs"]).find((word) =>
     word.startsWith("TEPUI_NODE_FLAGS="),
   );

@@ -1,4 +1,4 @@
-// Who asks the same while its turn has not come gets the same answer, and everybody gets one that began after the question.
+// Identical queued requests share one response, which is always built after they arrived.
 import { gunzipSync } from "node:zlib";
 import { expect, test, vi } from "vitest";
 import { TakingOver } from "../../../src/api/answers/handed-over.ts";
@@ -27,7 +27,7 @@ function asking(kind: "state" | "summary", eyes: AskedList["eyes"] = null): Aske
   return { question: { kind }, asOf: asIndex(0), own: OWN, eyes, leader: null, isPacked: false };
 }
 
-test("equal questions share answers, and who may see less has one of its own", async () => {
+test("identical requests share a response, and a restricted principal gets a separate one", async () => {
   const follower = new Follower(createClusterState(), 0);
   const told: (readonly [ids: string, frameworks: number])[] = [];
   const taking = new TakingOver();
@@ -60,7 +60,7 @@ test("equal questions share answers, and who may see less has one of its own", a
   ]);
 });
 
-test("what is sent compressed is compressed beside the leader, and once while nothing happens", async () => {
+test("compresses responses on the replica, once per state", async () => {
   const flags = Object.fromEntries(Array.from({ length: 1_000 }, (_, i) => [`flag_${i}`, "some value"]));
   const follower = new Follower(createClusterState(), 0);
   const taking = new TakingOver();
@@ -83,7 +83,7 @@ test("what is sent compressed is compressed beside the leader, and once while no
   }
 });
 
-test("an answer of which only those have asked who may see less is not kept for ever", async () => {
+test("expires cached responses that only restricted principals requested", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   try {
     const told: FromThread[] = [];

@@ -1,4 +1,4 @@
-// An exported log is there whole or not at all.
+// Exports and imports are atomic.
 import { cp, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,13 +15,13 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-it("a whole export comes back, and leaves nothing beside it", async () => {
+it("an export can be imported and leaves no temporary files", async () => {
   const exported = await exportLog(join(folder, "data"), join(folder, "out"));
   expect((await readdir(folder)).sort()).toEqual(["data", "out"]);
   expect(await importLog(join(folder, "out"), join(folder, "new"))).toEqual(exported);
 });
 
-it("one that is given up in the middle leaves no file", async () => {
+it("an aborted export leaves no file", async () => {
   for (const writes of [1, 2, 3]) {
     const given = new AbortController();
     let left = writes;
@@ -38,13 +38,13 @@ it("one that is given up in the middle leaves no file", async () => {
   expect(exitCodeOf(new Interrupted())).toBe(EXIT.interrupted);
 });
 
-it("one that fails leaves no file, and one that is there is never written over", async () => {
+it("a failed export leaves no file, and an existing file is never overwritten", async () => {
   await writeFile(join(folder, "out"), "mine");
   await expect(exportLog(join(folder, "data"), join(folder, "out"))).rejects.toThrow("is there already");
   expect((await readdir(folder)).sort()).toEqual(["data", "out"]);
 });
 
-it("an import that is given up leaves nothing", async () => {
+it("an aborted import leaves nothing behind", async () => {
   await exportLog(join(folder, "data"), join(folder, "out"));
   const signal = AbortSignal.abort(new Interrupted());
   await expect(importLog(join(folder, "out"), join(folder, "new"), signal)).rejects.toBeInstanceOf(

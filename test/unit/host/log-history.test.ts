@@ -1,4 +1,4 @@
-// The past of a log beside a master: read once, gone on with by the next reader, and read anew where the log is another one.
+// A master's history cache is built once, resumed by the next reader, and rebuilt if the log differs.
 import { mkdtemp, readdir, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,10 @@ import { LocalMaster } from "../api/support/local-master.ts";
 import { smallLimits } from "../log/fixture.ts";
 import { Cluster } from "../state/cluster.ts";
 
-/** Adds to the log what the cluster has gone through since. @returns the index of its last entry */
+/**
+ * Appends the cluster's new entries to the log.
+ * @returns the last index
+ */
 async function write(folder: string, cluster: Cluster): Promise<number> {
   const { log } = await openLog({ disk: createNodeDisk(folder), directory: "log" });
   const entries = cluster.entries().map((entry, i) => {
@@ -32,7 +35,7 @@ async function write(folder: string, cluster: Cluster): Promise<number> {
   return entries.length;
 }
 
-/** @returns the stretches that it leaves behind, by their first entries */
+/** @returns the first index of each cached segment */
 async function readPast(folder: string, last: number): Promise<readonly number[]> {
   const history = await LogHistory.open(folder, new Follower(await stateBefore(folder, last + 1), last));
   await history.past;
@@ -47,7 +50,7 @@ async function readPast(folder: string, last: number): Promise<readonly number[]
     .sort((a, b) => a - b);
 }
 
-test("is gone on with, but not with what another log had", async () => {
+test("resumes from the cache, unless it came from a different log", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-past-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const cluster = new Cluster();
@@ -85,7 +88,7 @@ async function writeArchive(folder: string, last: number): Promise<void> {
   await log.close();
 }
 
-test("begins behind what is damaged, where the state is known again", async () => {
+test("restarts after corruption, at the next known state", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-past-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   await writeArchive(folder, 65);
@@ -100,7 +103,7 @@ test("begins behind what is damaged, where the state is known again", async () =
   expect(await seen).toBe(digest(await stateBefore(folder, first + 1)));
 });
 
-test("the thread begins no question whose asker has gone, be it about now or the past", async () => {
+test("the thread skips canceled queries about the current or a past state", async () => {
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-past-"));
   onTestFinished(() => rm(dataDirectory, { recursive: true }));
   const cluster = new Cluster();

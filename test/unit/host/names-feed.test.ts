@@ -1,4 +1,4 @@
-// What a master tells of its state, taken in by the names themselves.
+// The feed from a master's state to the DNS zone.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { textOf } from "../../../src/frameworks/services/keeper/entries.ts";
@@ -9,7 +9,7 @@ import { Names } from "../../../src/names/names.ts";
 import type { Event } from "../../../src/state/events.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 
-/** As much of a state as is looked at. */
+/** A minimal state with the fields that the feed reads. */
 function stateOf(...tasks: readonly string[]) {
   const agent = { spec: { ip: "10.0.1.1", hostname: "a", port: 5051 }, connection: { kind: "connected" } };
   const known = tasks.map((id) => {
@@ -41,7 +41,7 @@ function masterOf(state: () => object, onWatch: (watcher: (event: Event) => void
   return master as unknown as Master;
 }
 
-test("names follow the state, and its replacement by another", async () => {
+test("the zone follows state changes and state replacement", async () => {
   let state = stateOf("web", "api");
   let before: (event: Event) => void = () => undefined;
   const master = masterOf(
@@ -64,7 +64,7 @@ test("names follow the state, and its replacement by another", async () => {
   tell({ kind: "TaskStatusUpdated", frameworkId: "F", taskId: "web" });
   await expect.poll(all).toEqual([0, 1, 1, 1, 1]);
 
-  // As the services keep them.
+  // In the services framework's store format.
   const store = { owner: "", name: "marathon" };
   const spec = { kind: "app", definition: { healthChecks: [{ protocol: "HTTP" }] } };
   const checked = textOf({ kind: "spec", id: "/api", version: "1", value: spec as never });
@@ -89,7 +89,7 @@ test("names follow the state, and its replacement by another", async () => {
   feed.stop();
 });
 
-test("others have their turn while a store is read of which there is nothing to tell", async () => {
+test("yields to the event loop while it scans a store without unhealthy instances", async () => {
   const state = stateOf();
   const count = 10_000;
   let read = 0;
@@ -110,7 +110,7 @@ test("others have their turn while a store is read of which there is nothing to 
   feed.stop();
 });
 
-test("what is known of an instance goes with its store, to another owner or for good", () => {
+test("instance health follows its store when the store is adopted or removed", () => {
   const value = '{"isHealthy":false}';
   const store = {
     owner: "",

@@ -1,4 +1,4 @@
-// How far back `tepui whatif` can go in a log: to its beginning, or to the oldest snapshot that entries follow.
+// How far back `tepui whatif` can go: to the start of the log, or to the oldest snapshot that is followed by entries.
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { oldestKnownState, stateBefore } from "../../../src/host/log-folder.ts";
 
 const LOG = join(import.meta.dirname, "../../histories/v3");
 
-test("the beginning, as long as it is in the archive; then the snapshot", async () => {
+test("is the start of the log while that is archived, and then the oldest snapshot", async () => {
   expect(await oldestKnownState(LOG)).toBe(0);
   const folder = await mkdtemp(join(tmpdir(), "tepui-oldest-"));
   onTestFinished(() => rm(folder, { recursive: true }));

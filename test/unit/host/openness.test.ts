@@ -11,7 +11,7 @@ test.each([
   ["127.1.2.3", open, null],
   ["::1", open, null],
   ["localhost", open, null],
-])("a server on %s that asks %j", (listenHost, asks, words) => {
+])("a server on %s that requires authentication for %j", (listenHost, asks, words) => {
   const said = opennessOf({ what: "master", listenHost, asks, closing: "--credentials" });
   if (words === null) expect(said).toBeNull();
   else expect(said).toContain(words);

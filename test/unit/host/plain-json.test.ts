@@ -1,4 +1,4 @@
-// What dumps and exports show of encoded messages: fields where they can be read, bytes as base64 where not.
+// Dumps and exports decode encoded messages, and fall back to base64.
 import { expect, it } from "vitest";
 import { encodeStatus } from "../../../src/contract/encoded-status.ts";
 import { plainJson } from "../../../src/host/plain-json.ts";
@@ -14,14 +14,14 @@ function shown(wire: unknown): unknown {
 it.each([
   ["in bytes", (of: Uint8Array) => of],
   ["as a text", encodedOf],
-])("a status %s has its fields; one that cannot be read is shown as it is", (_, form) => {
+])("decodes a status %s, and shows a malformed one as base64", (_, form) => {
   expect(shown(form(bytes))).toMatchObject({
     wire: { task_id: { value: "t" }, state: "TASK_RUNNING", message: "é" },
   });
   expect(shown(form(unreadable))).toMatchObject({ wire: Buffer.from(unreadable).toString("base64") });
 });
 
-it("a TaskInfo that cannot be read is shown as it is", () => {
+it("shows a malformed TaskInfo as base64", () => {
   const task = { role: "a", wire: encodedOf(unreadable) };
   expect(JSON.parse(JSON.stringify(task, plainJson))).toEqual({
     role: "a",

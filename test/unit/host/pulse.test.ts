@@ -1,4 +1,4 @@
-// A thread notices that it was late, and that somebody has set the clock.
+// The lag monitor measures event-loop lag and detects clock jumps.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type Pulse, startPulse } from "../../../src/host/pulse.ts";
 
@@ -12,7 +12,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("a clock that is set ahead and back has jumped twice; one that runs on has not", () => {
+test("counts two jumps when the clock is set forward and back, and none while it runs normally", () => {
   vi.advanceTimersByTime(60_000);
   expect(pulse.clockJumps()).toBe(0);
   for (const setByMs of [3_600_000, -3_600_000, 500]) {

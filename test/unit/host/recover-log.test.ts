@@ -1,5 +1,5 @@
-// A surviving log becomes a cluster of one: what is said beforehand is true, nothing is changed before it is backed up,
-// and what was there stays there.
+// Recovering a single-master cluster from a surviving log: the report is accurate, the backup precedes any change, and
+// the data is preserved.
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ function prefixed(name: string, all: Record<string, string>): Record<string, str
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [`${name}/${key}`, value]));
 }
 
-/** Through the log's own opening, as a master's next start would. */
+/** Opens the log as the master's next start would. */
 async function reopened() {
   const { log, hardState, entries, snapshot } = await openLog({
     disk: createNodeDisk(folder),
@@ -53,7 +53,7 @@ async function reopened() {
   };
 }
 
-it("says what is there, and changes nothing by it", async () => {
+it("reports the log's content without changing it", async () => {
   const before = await contentOf(join(folder, "log"));
   const survivor = await surveySurvivor(folder);
   expect(survivor).toMatchObject({ lastIndex: 913, lastTerm: 3, damage: [] });
@@ -81,7 +81,7 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   expect(await contentOf(backup)).toEqual(before);
 });
 
-it("goes on from what comes before damage, which it names first", async () => {
+it("reports corruption and recovers the entries before it", async () => {
   const name = (await readdir(join(folder, "log"))).find((each) => each.endsWith(".log")) as string;
   const path = join(folder, "log", name);
   const bytes = await readFile(path);
@@ -96,7 +96,7 @@ it("goes on from what comes before damage, which it names first", async () => {
   expect(await reopened()).toMatchObject({ hardState: { healing: false }, membership: { voters: [self] } });
 });
 
-it("goes on from the snapshot before one that is damaged", async () => {
+it("falls back to the previous snapshot if the newest is corrupt", async () => {
   const before = await surveySurvivor(folder);
   const damaged = "0000000000000391-0000000000000003.snap";
   await writeFile(join(folder, "log", damaged), "no snapshot");
@@ -108,13 +108,13 @@ it("goes on from the snapshot before one that is damaged", async () => {
   expect((await reopened()).snapshot?.index).toBe(151);
 });
 
-it("refuses if no good snapshot leads up to the entries, which would all be dropped", async () => {
+it("fails if no intact snapshot precedes the entries, since all would be dropped", async () => {
   const only = (await readdir(join(folder, "log"))).find((each) => each.endsWith(".snap")) as string;
   await writeFile(join(folder, "log", only), "no snapshot");
   await expect(surveySurvivor(folder)).rejects.toThrow(only);
 });
 
-it("has nothing to do without entries", async () => {
+it("fails if the log has no entries", async () => {
   await rm(join(folder, "log"), { recursive: true });
   await expect(surveySurvivor(folder)).rejects.toThrow("no log");
 });

@@ -1,4 +1,4 @@
-// What keeps an agent from going on with the tasks that run on its machine.
+// The conflicts that prevent a restarted agent from recovering its tasks.
 import { describe, expect, it } from "vitest";
 import type { RunningWork } from "../../../src/agents/running-work.ts";
 import type { Resource } from "../../../src/contract/types.ts";
@@ -25,13 +25,13 @@ const check = (resources: readonly Resource[], ...all: readonly RunningWork[]) =
   objectionTo(all, { resources, port: 5051 });
 
 describe("an agent", () => {
-  it("goes on with what fits, whatever the cluster has made of it", async () => {
+  it("recovers tasks that fit, regardless of dynamic reservations and volumes", async () => {
     const reserved = cpus(1, { reservations: [{ type: "DYNAMIC", role: "dev" }] });
     const allocated = cpus(1, { allocation_info: { role: "dev" } });
     expect(await check([cpus(2)], work("a", [reserved]), work("b", [allocated]))).toBeNull();
   });
 
-  it("does not start with less, and names the tasks that would not fit", async () => {
+  it("does not start with fewer resources, and names the tasks that would not fit", async () => {
     const all = [work("a", [cpus(1), ports(31_000, 31_000)]), work("b", [cpus(1.5)])];
     expect(await check([cpus(2), ports(31_000, 32_000)], ...all)).toContain(
       'task "b" needs cpus:1.5 and finds cpus:1.',
@@ -39,13 +39,13 @@ describe("an agent", () => {
     expect(await check([cpus(4), ports(31_500, 32_000)], ...all)).toContain('task "a" needs');
   });
 
-  it("does not start without what was reserved for the task's role", async () => {
+  it("does not start without the static reservation that a task uses", async () => {
     const fixed = cpus(1, { reservations: [{ type: "STATIC", role: "dev" }] });
     expect(await check([cpus(4)], work("a", [fixed]))).toContain('task "a" needs');
     expect(await check([cpus(4), cpus(1, { role: "dev" })], work("a", [fixed]))).toBeNull();
   });
 
-  it("does not start where it cannot reach a container, or an executor it", async () => {
+  it("does not start if it cannot reach a container, or an executor cannot reach it", async () => {
     expect(await check([cpus(4)], work("a", [], { isWithinReach: false }))).toContain("--runtime");
     expect(await check([cpus(4)], work("a", [], { agentEndpoint: "10.0.0.1:5061" }))).toContain(
       "--port 5061",

@@ -1,4 +1,4 @@
-// A master whose certificate was revoked hears nothing from agents, not even who they are.
+// Agents send nothing, not even credentials, to a master with a revoked certificate.
 
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { certificateId } from "../../../src/contract/certificate-facts.ts";
 import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
 import { createUpgradeDialer } from "../../../src/host/upgrade-network.ts";
 
-test("an agent hangs up on a master whose certificate is revoked", async () => {
+test("an agent disconnects from a master whose certificate is revoked", async () => {
   const authority = await createAuthority("trial", Date.now());
   const { cert, key } = await issue(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
   const heard: (string | undefined)[] = [];

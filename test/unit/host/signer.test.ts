@@ -1,4 +1,4 @@
-// Agents' certificates: none makes an agent pass for a master.
+// An agent cannot obtain a certificate that impersonates a master.
 import { X509Certificate } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
@@ -25,7 +25,7 @@ async function signer(key?: string) {
       key: Buffer.from(own.key),
     }),
   };
-  // Nobody's resolver is asked: both names are of one machine.
+  // A fake resolver: both names belong to one machine.
   const addressesOf = async (host: string) => (isIP(host) === 0 ? ["10.0.0.1"] : [host]);
   const opened = await openSigner(join(folder, "ca.key"), files, () => MASTERS, addressesOf);
   const renew = async ({ cert, key: newKey }: KeyPair): Promise<void> => {
@@ -35,7 +35,7 @@ async function signer(key?: string) {
   return { ...opened, renew };
 }
 
-test("however an agent spells a master's name or address, it gets no certificate for it", async () => {
+test("rejects a master's name or address in any spelling", async () => {
   const { sign } = await signer();
   const { request } = await requestCertificate("a1");
   const names = [
@@ -60,7 +60,7 @@ test("however an agent spells a master's name or address, it gets no certificate
   expect(signed.ok && new X509Certificate(signed.value).subject).toBe("CN=agent:a1\nOU=agent");
 });
 
-test("an authority that is renewed signs from then on", async () => {
+test("signs with the new CA after it is renewed", async () => {
   const { sign, authority, renew } = await signer();
   const next = await createAuthority("next", NOW);
   await renew(next);
@@ -72,7 +72,7 @@ test("an authority that is renewed signs from then on", async () => {
   ).toBe(true);
 });
 
-test("another authority's key is refused at the start, not by agents that are refused later", async () => {
+test("rejects another CA's key at startup", async () => {
   const other = await createAuthority("other", NOW);
   await expect(signer(other.key)).rejects.toThrow("is not the key of --tls-ca");
 });

@@ -1,4 +1,4 @@
-// An agent's own clock for what lasts: nobody sets it, and a new process takes it up where it was.
+// The agent's steady clock ignores wall clock changes and survives restarts.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ function setWallClock(aheadMs: number): void {
   vi.spyOn(Date, "now").mockImplementation(() => right() + aheadMs);
 }
 
-test("it begins with the wall time, and goes on in the next process whatever has become of that", async () => {
+test("starts at the wall time and continues in the next process, even if the wall clock was changed", async () => {
   const first = await openSteadyClock(folder, "boot 1");
   expect(Math.abs(first() - Date.now())).toBeLessThan(HOUR_MS);
   setWallClock(10 * HOUR_MS);
@@ -33,14 +33,14 @@ test("it begins with the wall time, and goes on in the next process whatever has
 test.each([
   ["after a boot", "boot 2"],
   ["where the machine does not say which boot it is", null],
-])("it begins anew %s", async (_when, bootId) => {
+])("is reset %s", async (_when, bootId) => {
   const first = await openSteadyClock(folder, "boot 1");
   setWallClock(10 * HOUR_MS);
   const second = await openSteadyClock(folder, bootId);
   expect(second() - first()).toBeGreaterThan(9 * HOUR_MS);
 });
 
-test("a file that cannot be read is as good as none", async () => {
+test("treats an unreadable file as missing", async () => {
   await writeFile(join(folder, "steady-clock.json"), "{");
   const clock = await openSteadyClock(folder, "boot 1");
   expect(Math.abs(clock() - Date.now())).toBeLessThan(HOUR_MS);

@@ -1,4 +1,4 @@
-// Frames over real sockets: whatever the pieces in which bytes arrive, the frames are the same.
+// Frames over real sockets, independent of how the bytes are chunked.
 import { createConnection, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { frameReader } from "../../../src/api/agents/frames.ts";
@@ -14,7 +14,7 @@ function framed(frame: Uint8Array): Buffer {
   return Buffer.concat([length, frame]);
 }
 
-test("any chunking of the bytes gives the same frames, empty ones among them", () => {
+test("any chunking gives the same frames, including empty ones", () => {
   const frames = fc.array(fc.uint8Array({ maxLength: FRAME_BYTES_MAX }), { maxLength: 12 });
   fc.assert(
     fc.property(frames, fc.array(fc.nat({ max: 400 }), { maxLength: 60 }), (sent, pieces) => {
@@ -31,7 +31,7 @@ test("any chunking of the bytes gives the same frames, empty ones among them", (
   );
 });
 
-test("a frame longer than is allowed is refused at its length, after the frames before it", () => {
+test("rejects an oversized frame at its length prefix, after delivering the frames before it", () => {
   fc.assert(
     fc.property(fc.integer({ min: FRAME_BYTES_MAX + 1, max: 2 ** 32 - 1 }), (length) => {
       const received: Uint8Array[] = [];
@@ -51,7 +51,7 @@ interface Opened {
   readonly events: string[];
 }
 
-/** Two ends of one connection; what happens at them is noted by `near` and `far`. */
+/** Opens a connection. `near` and `far` record the events at its two ends. */
 async function opened(onFrame: (far: Connection) => void = () => undefined): Promise<Opened> {
   const events: string[] = [];
   let far: Connection | undefined;
@@ -74,7 +74,7 @@ async function opened(onFrame: (far: Connection) => void = () => undefined): Pro
   return { near, far: far as Connection, events, close: () => listener.close() };
 }
 
-test("what is sent before the connection is open arrives, in order", async () => {
+test("delivers frames sent before the connection opened, in order", async () => {
   const received: string[] = [];
   const listener = await tcpNetwork.listen("127.0.0.1:0", () => ({
     onFrame: (frame) => void received.push(Buffer.from(frame).toString()),
@@ -91,7 +91,7 @@ test("what is sent before the connection is open arrives, in order", async () =>
   await listener.close();
 });
 
-test("close is told to the other side only, after what was sent before", async () => {
+test("reports a close only to the peer, after the frames sent before it", async () => {
   const { near, events, close } = await opened();
   near.send(Buffer.from("last"));
   near.close();
@@ -101,7 +101,7 @@ test("close is told to the other side only, after what was sent before", async (
   await close();
 });
 
-test("after close no frame is handed on, not even one that came in the same piece", async () => {
+test("delivers no frames after close, even from the same chunk", async () => {
   const { near, events, close } = await opened((far) => far.close());
   near.send(Buffer.from("one"));
   near.send(Buffer.from("two"));
@@ -110,7 +110,7 @@ test("after close no frame is handed on, not even one that came in the same piec
   await close();
 });
 
-test("a dial that fails is told once; one that was closed before is told nothing", async () => {
+test("reports a failed dial once, and not at all if it was closed first", async () => {
   const listener = await tcpNetwork.listen("127.0.0.1:0", () => ({
     onFrame: () => undefined,
     onClose: () => undefined,
@@ -129,7 +129,7 @@ test("a dial that fails is told once; one that was closed before is told nothing
   expect(events).toEqual(["closed"]);
 });
 
-test("a machine where nobody listens refuses; an address that is none fails, and nothing is thrown", async () => {
+test("reports a refused connection and an invalid address without throwing", async () => {
   const listener = await tcpNetwork.listen("127.0.0.1:0", () => ({
     onFrame: () => undefined,
     onClose: () => undefined,
@@ -147,7 +147,7 @@ test("a machine where nobody listens refuses; an address that is none fails, and
   });
 });
 
-test("an open connection that the other side ends is not refused", async () => {
+test("does not report a connection closed by the peer as refused", async () => {
   const listener = await tcpNetwork.listen("127.0.0.1:0", (connection) => {
     connection.close();
     return { onFrame: () => undefined, onClose: () => undefined };
@@ -162,7 +162,7 @@ test("an open connection that the other side ends is not refused", async () => {
   await listener.close();
 });
 
-test("the handler says how long a frame may be, anew for each", async () => {
+test("asks the handler for the size limit of each frame", async () => {
   let allowed = 3;
   const received: string[] = [];
   const closed = new Promise<string>((resolve) => {
@@ -185,7 +185,7 @@ test("the handler says how long a frame may be, anew for each", async () => {
   expect(received).toEqual(["abc", "abcde"]);
 });
 
-test("a peer that announces too long a frame is cut off", async () => {
+test("disconnects a peer that announces an oversized frame", async () => {
   const listener = await tcpNetwork.listen("127.0.0.1:0", () => ({
     onFrame: () => undefined,
     onClose: () => undefined,
@@ -199,7 +199,7 @@ test("a peer that announces too long a frame is cut off", async () => {
   await listener.close();
 });
 
-test("an address that is taken rejects", async () => {
+test("fails to listen on an address that is in use", async () => {
   const server = createServer();
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const taken = server.address() as { port: number };
@@ -208,7 +208,7 @@ test("an address that is taken rejects", async () => {
   server.close();
 });
 
-test("an address needs its port here", () => {
+test("requires a port in the address", () => {
   expect(parseAddress("[::1]:65535")).toEqual({ host: "::1", port: 65_535 });
   expect(() => parseAddress("host")).toThrow("host:port");
 });

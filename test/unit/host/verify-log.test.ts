@@ -1,4 +1,4 @@
-// `tepui log verify` finds what is not as it was written, and says where.
+// `tepui log verify` finds corruption and reports its location.
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +34,7 @@ async function places(): Promise<readonly string[]> {
   return (await verifyLog(folder)).problems.map(({ place }) => place);
 }
 
-it("finds nothing in a whole log", async () => {
+it("finds nothing in an intact log", async () => {
   expect(await places()).toEqual([]);
 });
 
@@ -49,12 +49,12 @@ it.each([
   expect(first).toContain(path);
 });
 
-it("finds a segment that lacks its end", async () => {
+it("finds a truncated segment", async () => {
   const names = await readdir(join(folder, "log", "archive"));
   const later = (await readdir(join(folder, "log"))).find((name) => name.endsWith(".log")) as string;
   expect(names.length).toBe(1);
   const bytes = await readFile(join(folder, "log", later));
-  // The chain in its header is what the segment before ended with.
+  // The header's chain value is the previous segment's final checksum.
   bytes[40] = (bytes[40] as number) ^ 1;
   await writeFile(join(folder, "log", later), bytes);
   expect(await places()).toEqual([expect.stringContaining(later)]);
@@ -69,12 +69,12 @@ async function append(event: Event): Promise<void> {
   await log.close();
 }
 
-it("finds a recorded digest that is not the state's", async () => {
+it("finds a recorded digest that does not match the state", async () => {
   await append({ kind: "DigestRecorded", index: asIndex(200), digest: "00".repeat(32) });
   expect(await places()).toEqual(["entry 200"]);
 });
 
-it("finds a snapshot whose state is not what the entries lead to", async () => {
+it("finds a snapshot that differs from the replayed state", async () => {
   const { log } = await openLog({ disk: createNodeDisk(folder), directory: "log" });
   const reader = await log.readSnapshot();
   const content = await reader?.read(0, 1_000_000);
@@ -85,7 +85,7 @@ it("finds a snapshot whose state is not what the entries lead to", async () => {
   expect(await places()).toEqual(["entry 220"]);
 });
 
-it("leaves nothing in the folder for a snapshot that goes away between listing and opening", async () => {
+it("creates no file if a snapshot is deleted between listing and opening", async () => {
   const { disk, ...options } = readOptions(folder);
   const snapshot = (await readdir(join(folder, "log"))).find((name) => name.endsWith(".snap")) as string;
   const list = async (directory: string): Promise<readonly string[]> => {

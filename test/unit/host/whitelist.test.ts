@@ -1,4 +1,4 @@
-// The file of --whitelist: read at the start and again, kept when it cannot be read.
+// The --whitelist file is read at startup and reloaded, and stays in effect while it is unreadable.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true });
 });
 
-test("hosts are lines; blanks around them and empty lines do not count", async () => {
+test("reads one host per line, ignoring whitespace and empty lines", async () => {
   const text = 'h1\n  h2\t\r\n\n# rack 2\nh3, "h4"; #h5\n["::1"]\n';
   for (const content of [
     Buffer.from(text),
@@ -34,7 +34,7 @@ test("hosts are lines; blanks around them and empty lines do not count", async (
   }
 });
 
-test("it is read again; while it cannot be read it stays as it was", async () => {
+test("reloads the file, and keeps the list while it is unreadable", async () => {
   await writeFile(file, "h1");
   const warned: string[] = [];
   const tracer = { ...silentTracer, warn: (event: string) => void warned.push(event) };
@@ -47,7 +47,7 @@ test("it is read again; while it cannot be read it stays as it was", async () =>
   expect(list.hosts()).toEqual(new Set(["h2"]));
 });
 
-test("without a file all are admitted; one that is not there at the start is an error", async () => {
+test("allows all hosts without a file, and fails at startup if the file is missing", async () => {
   expect((await watchWhitelist(null, silentTracer)).hosts()).toBeNull();
   await expect(watchWhitelist(file, silentTracer)).rejects.toThrow("ENOENT");
 });

@@ -1,4 +1,4 @@
-// `tepui why` in words, where the framework alone knows why it refuses what is free.
+// The text of `tepui why` when a framework declines free resources.
 import { expect, test } from "vitest";
 import { whyText } from "../../../src/host/why-text.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
@@ -29,12 +29,12 @@ function refusing(wanted: string): Readable<WhyReport> {
   };
 }
 
-test("what its tasks lack can be asked for, until it is", () => {
+test("suggests --needs unless it was given", () => {
   expect(whyText(refusing("")).at(-1)).toContain("--needs");
   expect(whyText(refusing("cpus:1")).join("\n")).not.toContain("--needs");
 });
 
-test("a task that runs waits for nothing, and no offers are explained", () => {
+test("explains no offers for a running task", () => {
   const task: NonNullable<Readable<WhyReport>["task"]> = {
     id: asId("t"),
     state: "TASK_RUNNING",

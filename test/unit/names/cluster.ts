@@ -1,4 +1,4 @@
-// A small cluster as a DNS server is told of it.
+// The zone changes of a small test cluster.
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import type { DiscoveryInfo, HealthCheck, TaskStatus } from "../../../src/contract/types.ts";
 import type { Change } from "../../../src/names/changes.ts";
@@ -35,7 +35,7 @@ export function taskChange(id: string, parts: TaskParts = {}): Change {
   };
 }
 
-/** Two masters, of which the second leads, two agents, and what is added. */
+/** A full sync with two masters (the second is the leader), two agents and the given changes. */
 export function clusterOf(...tasks: readonly Change[]): readonly Change[] {
   return [
     { kind: "begin" },

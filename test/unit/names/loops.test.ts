@@ -24,7 +24,7 @@ async function serve(respond: Respond): Promise<Address> {
   return server.addresses[0] ?? { host: HOST, port: 0 };
 }
 
-/** @param forwarders empty; to be filled when the other servers have their ports */
+/** @param forwarders initially empty; filled once the other servers have their ports */
 async function master(forwarders: Address[], loops: string[] = []): Promise<Address> {
   // A master that starts without any forwarder refuses other domains.
   forwarders.push({ host: HOST, port: 0 });
@@ -81,7 +81,7 @@ test("two masters that forward to each other skip the loop and use their other u
   expect(loops).not.toContain(addressText(outside));
 });
 
-test.each(["udp", "tcp"] as const)("a loop without a way out fails, over %s", async (transport) => {
+test.each(["udp", "tcp"] as const)("a loop with no working upstream fails, over %s", async (transport) => {
   const [forwarders, seen]: [Address[], string[]] = [[], []];
   const a = await master(forwarders);
   forwarders.push(await relay(a, seen));

@@ -1,4 +1,4 @@
-// Which names there are, and what they lead to.
+// The names in the zone and their records.
 import { expect, test } from "vitest";
 import type { Change } from "../../../src/names/changes.ts";
 import type { IpSource } from "../../../src/names/ip-sources.ts";
@@ -11,7 +11,7 @@ function namesOf(changes: readonly Change[], ipSources: readonly IpSource[] = ["
   return names;
 }
 
-/** Addresses, or `target:port`, in order; null where there is no such name. */
+/** Returns the sorted addresses or `target:port` values, or null if the name does not exist. */
 function found(names: Names, name: string): readonly string[] | null {
   const { records, exists } = names.find(name);
   const texts = records.map((record) =>
@@ -20,7 +20,7 @@ function found(names: Names, name: string): readonly string[] | null {
   return exists ? texts.sort() : null;
 }
 
-test("masters, agents and frameworks have names", () => {
+test("masters, agents and frameworks have records", () => {
   const names = namesOf(clusterOf());
   const all = ["leader", "master", "master0", "slave", "agent", "marathon", "_framework._tcp.marathon"];
   expect(all.map((name) => found(names, name))).toEqual([
@@ -37,7 +37,7 @@ test("masters, agents and frameworks have names", () => {
   expect(found(names, "_agent._tcp")).toEqual(["slave:5051"]);
 });
 
-test("instances share the name of their task, and each has one of its own", () => {
+test("instances share their task's name, and each also has a unique name", () => {
   const id = "nginx.48dccce7-90bc-11e6-ae70-70b3d5800001";
   const tasks = [taskChange(id, { name: "nginx" }), taskChange("b", { name: "nginx", agent: "c0ffee-S2" })];
   const names = namesOf(clusterOf(...tasks));
@@ -55,11 +55,11 @@ test.each([
   ["-x-", "x"],
   ["a".repeat(80), "a".repeat(63)],
   ["日本", "id-7"],
-])("the task %s is found as %s", (name, label) => {
+])("the task %s resolves as %s", (name, label) => {
   expect(found(namesOf(clusterOf(taskChange("id.7", { name }))), `${label}.marathon`)).toEqual(["10.0.1.1"]);
 });
 
-test("an address of its own counts, unless only its machine can reach it", () => {
+test("uses a task's own address, unless it is reachable only from its machine", () => {
   const own = taskChange("a", { status: addressed("10.5.0.7", { name: "calico" }) });
   const bridged = taskChange("b", { name: "b", status: addressed("10.209.0.2", { name: "bridge" }) });
   const published = taskChange("c", {
@@ -77,7 +77,7 @@ test("an address of its own counts, unless only its machine can reach it", () =>
   expect(found(namesOf(changes, ["host"]), "web.marathon")).toEqual(["10.0.1.1"]);
 });
 
-test("ports are found by task, by their own names and protocols", () => {
+test("ports have SRV records by task, port name and protocol", () => {
   const ports = [
     { number: 80, name: "http", protocol: "tcp" },
     {
@@ -101,7 +101,7 @@ test("ports are found by task, by their own names and protocols", () => {
   expect(found(names, "_plain._tcp.marathon")).toHaveLength(2);
 });
 
-test("an unhealthy instance has its own name only", () => {
+test("an unhealthy instance resolves only by its unique name", () => {
   const tasks = [taskChange("a"), taskChange("b", { agent: "c0ffee-S2", status: { healthy: false } })];
   const names = namesOf(clusterOf(...tasks));
   expect(found(names, "web.marathon")).toEqual(["10.0.1.1"]);
@@ -111,7 +111,7 @@ test("an unhealthy instance has its own name only", () => {
   expect(found(names, "web.marathon")).toEqual(["10.0.1.2"]);
 });
 
-test("what is below a name makes it one, and nothing else does", () => {
+test("a name without records exists only if there are names below it", () => {
   const names = namesOf(clusterOf(taskChange("a", { ports: [1, 1] })));
   expect(
     ["_tcp.marathon", "marathon.slave", "_web._tcp.marathon"].map((name) => found(names, name) !== null),
@@ -120,7 +120,7 @@ test("what is below a name makes it one, and nothing else does", () => {
   expect(none.filter((name) => found(names, name) !== null)).toEqual([]);
 });
 
-test("tasks move with their framework's name and with their agent", () => {
+test("task records follow a framework rename and an agent's address change", () => {
   const names = namesOf(clusterOf(taskChange("a"), taskChange("b")));
   names.apply({
     kind: "framework",
@@ -135,7 +135,7 @@ test("tasks move with their framework's name and with their agent", () => {
   expect(found(names, "web.marathon.prod")).toBeNull();
 });
 
-test("a host that is known by its name is looked up", async () => {
+test("resolves hosts that are given by name", async () => {
   const names = namesOf(clusterOf());
   names.apply({
     kind: "framework",
@@ -145,7 +145,7 @@ test("a host that is known by its name is looked up", async () => {
   await expect.poll(() => found(names, "marathon")).toEqual(["10.9.9.9"]);
 });
 
-test("hosts that are looked up stay known while the cluster is told of anew", async () => {
+test("keeps resolved hosts during a full sync", async () => {
   const place = { host: "known", port: 80 };
   const changes: readonly Change[] = [
     { kind: "masters", masters: [{ ...place, leads: true }] },
@@ -162,7 +162,7 @@ test("hosts that are looked up stay known while the cluster is told of anew", as
   expect(all()).toEqual(known);
 });
 
-test("the cluster told anew takes the place of the former one when it is whole", () => {
+test("a full sync replaces the zone only when it is complete", () => {
   const names = namesOf(clusterOf(taskChange("a")));
   const anew = clusterOf(taskChange("b", { name: "api" }));
   for (const change of anew.slice(0, -1)) names.apply(change);
@@ -171,7 +171,7 @@ test("the cluster told anew takes the place of the former one when it is whole",
   expect([found(names, "web.marathon"), found(names, "api.marathon")]).toEqual([null, ["10.0.1.1"]]);
 });
 
-test("services' own checks count, of their own tasks", () => {
+test("applies the services framework's checks to its own tasks only", () => {
   const names = namesOf(clusterOf(taskChange("a"), taskChange("b", { agent: "c0ffee-S2" })));
   const health = { isHealthy: false, consecutiveFailures: 1 };
   const kept = { id: "i", tasks: { _app: { id: "a", hostPorts: [], ipAddresses: [], health } } };
@@ -184,7 +184,7 @@ test("services' own checks count, of their own tasks", () => {
   expect(found(names, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);
 });
 
-test("an instance that has not been found healthy yet is there while no other is", () => {
+test("serves an instance without a check result only while no other is healthy", () => {
   const health_check = { type: "TCP", tcp: { port: 80 } } as const;
   const names = namesOf(clusterOf(taskChange("a", { health_check })));
   expect(found(names, "web.marathon")).toEqual(["10.0.1.1"]);

@@ -1,4 +1,4 @@
-// The server as its clients meet it: Node's resolver, raw packets and HTTP, all on sockets of this machine.
+// Tests the DNS server over loopback with Node's resolver, raw packets and HTTP.
 import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { type DecodedPacket, decode, encode, type Packet, type Question } from "dns-packet";
@@ -46,7 +46,7 @@ function resolverOf(server: Address): Resolver {
   return resolver;
 }
 
-/** Over UDP, as it stands. */
+/** Sends a raw message over UDP. */
 function exchange(server: Address, message: Buffer): Promise<DecodedPacket & { rcode?: string }> {
   const socket = createSocket("udp4");
   return new Promise((resolve) => {
@@ -70,7 +70,7 @@ const MANY = Array.from({ length: 200 }, (_, i) => {
   ];
 }).flat();
 
-test("a resolver finds addresses, services and the keeper of the domain", async () => {
+test("a resolver finds address, SRV and SOA records", async () => {
   const resolver = resolverOf(await serve(clusterOf(taskChange("a", { ports: [31_000, 31_000] }))));
   expect(await resolver.resolve4("WEB.Marathon.mesos", { ttl: true })).toEqual([
     { address: "10.0.1.1", ttl: 5 },
@@ -83,7 +83,7 @@ test("a resolver finds addresses, services and the keeper of the domain", async 
   expect((await resolver.resolveSoa("mesos")).hostmaster).toBe("root.ns1.mesos");
 });
 
-test("no such name and no such record are told apart", async () => {
+test("distinguishes NXDOMAIN from an empty answer", async () => {
   const server = await serve(clusterOf(taskChange("a")));
   const resolver = resolverOf(server);
   await expect(resolver.resolve4("nix.marathon.mesos")).rejects.toMatchObject({ code: "ENOTFOUND" });
@@ -95,7 +95,7 @@ test("no such name and no such record are told apart", async () => {
   expect(any.answers).toHaveLength(1);
 });
 
-test("what is too long for a packet is told to be had by TCP, and is", async () => {
+test("truncates an oversized UDP response and serves it in full over TCP", async () => {
   const server = await serve(clusterOf(...MANY));
   const question = { type: "A", name: "web.marathon.mesos" } as const;
   const short = await ask(server, question);
@@ -110,7 +110,7 @@ test("what is too long for a packet is told to be had by TCP, and is", async () 
   expect(await resolverOf(server).resolve4("web.marathon.mesos")).toHaveLength(200);
 });
 
-test("broken messages get an error, and the server goes on", async () => {
+test("responds to malformed messages with an error and keeps running", async () => {
   const server = await serve(clusterOf());
   const broken = Buffer.alloc(20, 0xff);
   broken.writeUInt16BE(7, 0);
@@ -126,12 +126,12 @@ test("broken messages get an error, and the server goes on", async () => {
   expect((await ask(server, { type: "A", name: "leader.mesos" })).answers).toHaveLength(1);
 });
 
-test("before the cluster is known nothing is said to be missing", async () => {
+test("does not return NXDOMAIN before the cluster state is loaded", async () => {
   const server = await serve([]);
   expect((await ask(server, { type: "A", name: "web.marathon.mesos" })).rcode).toBe("SERVFAIL");
 });
 
-test("other domains are asked for elsewhere, over UDP and TCP, past servers that are down", async () => {
+test("forwards other domains over UDP and TCP, skipping upstreams that are down", async () => {
   const seen: string[] = [];
   const elsewhere: Respond = (message, transport) => {
     const query = decode(message);
@@ -157,15 +157,15 @@ test("other domains are asked for elsewhere, over UDP and TCP, past servers that
   expect(await resolver.resolve4("leader.mesos")).toEqual(["10.0.0.2"]);
 });
 
-test("a taken port is named, and the rest works", async () => {
+test("reports a port that is in use and serves the others", async () => {
   const { port } = await serve(clusterOf());
   const taken: string[] = [];
   await serve(clusterOf(), { port }, taken);
   expect(taken).toEqual([`${HOST}:${port}`]);
 });
 
-test("HTTP says the same as Mesos-DNS does", async () => {
-  // The port of a DNS server that has gone.
+test("the HTTP API matches Mesos-DNS", async () => {
+  // Reuses the port of a stopped DNS server.
   const { port: httpPort } = await serve([]);
   open.splice(0)[0]?.close();
   const taken: string[] = [];
@@ -187,7 +187,7 @@ test("HTTP says the same as Mesos-DNS does", async () => {
   expect((await get("version")) as unknown).toMatchObject({ Service: "Mesos-DNS" });
 });
 
-test("whatever comes is answered or dropped, and under its id", () => {
+test("any message is dropped or gets a response with its id", () => {
   const authority = { domain: "mesos", ttl: 5, forwards: false, serial: () => 1, addresses: () => [HOST] };
   const whole = { ...authority, isReady: () => true, find: () => ({ records: [], exists: false }) };
   const question = encode({ type: "query", id: 7, questions: [{ type: "A", name: "web.marathon.mesos" }] });
