@@ -142,7 +142,7 @@ async function namesClient(flags: OperatorFlags): Promise<(path: string) => Prom
 async function answerAt(url: string): Promise<unknown> {
   const response = await request(url, { isPlain: true, timeoutMs: ANSWER_TIMEOUT_MS }).catch(
     (error: unknown) => {
-      throw new Error(`no response from ${url}; look for names.port-taken in the master's log`, {
+      throw new Error(`no response from ${url}; look for dns.port-in-use in the master's log`, {
         cause: error,
       });
     },

@@ -115,5 +115,5 @@ async function warnIfOpen(path: string, tracer: Tracer): Promise<void> {
     () => 0,
   );
   if ((mode & 0o007) !== 0)
-    tracer.warn("secret file is world-readable", { path: file, mend: `chmod o= ${file}` });
+    tracer.warn("secret file is world-readable", { path: file, fix: `chmod o= ${file}` });
 }

@@ -97,7 +97,7 @@ export function historyReader(data: HistoryThreadData, master: Master, tracer: T
     thread = new HistoryThread(data, master, listeners, (reason) => {
       thread = null;
       endedAt = performance.now();
-      tracer.error("history.ended", { reason });
+      tracer.error("read-replica.exited", { reason });
       for (const end of [...listeners.values()]) end();
     });
     if (listeners.size > 0) thread.follow(true);

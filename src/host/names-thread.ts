@@ -13,7 +13,7 @@ const tracer = await createTracer(logging);
 
 const server = await startNamesServer(
   settings,
-  (address, reason) => tracer.warn("names.port-taken", { address, reason }),
+  (address, reason) => tracer.warn("dns.port-in-use", { address, reason }),
   (upstream) => tracer.warn("dns.forwarding-loop", { upstream }),
 );
 port.on("message", (changes: readonly Change[]) => {

@@ -47,7 +47,7 @@ export function startNames(data: NamesThreadData, master: Master, tracer: Tracer
     if (isStopped) return;
     end = startThread(data, master, tracer, (reason) => {
       if (isStopped) return;
-      tracer.error("names.ended", { reason });
+      tracer.error("dns.thread-exited", { reason });
       setTimeout(start, RESTART_MS).unref();
     });
   };

@@ -26,10 +26,10 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
 
   const hoarding = await ask("waiting", "--needs", "cpus:2;mem:2048");
   expect(hoarding).toMatch(/Framework "waiting" \(.*\) is connected\./);
-  expect(hoarding).toContain("Role *: it competes for offers; it holds nothing there.");
+  expect(hoarding).toContain("Role *: it competes for offers; it has no resources in this role.");
   expect(hoarding).toContain("The next cycle would offer it 0 of 1 agents; cpus:2; mem:2048 fits 0 of these");
   expect(hoarding).toContain("has nothing free; too small even when empty, it lacks mem:1024");
-  expect(hoarding).toMatch(/"hoarder" holds offers of cpus:4; .* since \d/);
+  expect(hoarding).toMatch(/"hoarder" has held offers of cpus:4; .* since \d/);
   const index = await lastIndex();
 
   const [offer] = hoarded;
@@ -42,14 +42,14 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
   );
   await eventually("both frameworks to decline the remaining resources", async () => {
     const text = await ask("waiting");
-    return /the framework itself refused cpus:3; .* for role \*, for another (59|60) min/.test(text);
+    return /the framework declined cpus:3; .* for role \*; the filter expires in (59|60) min/.test(text);
   });
   expect(await ask("sleeper")).toMatch(
-    /Task sleeper is TASK_\w+ on .*, launched .* before: cpus:1; mem:64\./,
+    /Task sleeper is TASK_\w+ on .*, launched .* ago: cpus:1; mem:64\./,
   );
 
   expect(await ask("waiting", "--at", String(index))).toMatch(
-    /has nothing free.* \("hoarder" holds offers of/,
+    /has nothing free.* \("hoarder" has held offers of/,
   );
   const leader = await cluster.leader();
   await cluster.stop({ keepTasks: false });
@@ -63,7 +63,7 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
   ];
   const past = await tepui(words);
   expect(past.stderr).toBe("");
-  expect(past.stdout).toMatch(/has nothing free.* \("hoarder" holds offers of cpus:4; /);
+  expect(past.stdout).toMatch(/has nothing free.* \("hoarder" has held offers of cpus:4; /);
   const report = JSON.parse((await tepui([...words, "--json"])).stdout) as {
     agents: { verdict: unknown }[];
   }[];

@@ -54,7 +54,7 @@ describe("a misconfigured agent with a running task", () => {
     const slip = await tryAgent(own, "cpus:1;mem:1024");
     expect(slip).toMatchObject({
       code: 1,
-      output: expect.stringMatching(/task "big" needs cpus:2; mem:64 and finds cpus:1/),
+      output: expect.stringMatching(/task "big" needs cpus:2; mem:64 but has cpus:1/),
     });
 
     agent().start();

@@ -75,7 +75,7 @@ describe("help and usage", () => {
     expect(stderr).toContain("--master");
     const log = await tepui(["log", "cat", folder]);
     expect(log.code).toBe(1);
-    expect(log.stderr).toContain("give a master's data directory");
+    expect(log.stderr).toContain("specify a master's data directory");
   });
 });
 

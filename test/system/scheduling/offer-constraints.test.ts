@@ -69,7 +69,7 @@ test("offers only agents that satisfy the constraints, before and after an updat
 
   const { stdout } = await tepui(["why", "picky", "--master", leader.api]);
   expect(stdout).toContain(
-    'fails the offer constraints of role a: attribute rack is "r1", wanted: a match of /r2+/',
+    'fails the offer constraints of role a: attribute rack is "r1", required: a match of /r2+/',
   );
 
   const update_framework = { framework_info: { ...INFO, id }, offer_constraints: inRack("r1") };

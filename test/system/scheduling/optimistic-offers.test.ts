@@ -76,8 +76,8 @@ test("a hoarding framework does not starve others, and its late launch is lost",
   expect(shown.resources.find(({ name }: Json) => name === "cpus").scalar.value).toBe(2);
 
   const { stdout } = await tepui(["why", "waiting", "--master", api]);
-  expect(stdout).toContain("it holds an optimistic offer of");
-  expect(stdout).toMatch(/"hoarder" holds offers of cpus:2; .* since .*, shown to others by now/);
+  expect(stdout).toContain("it has held an optimistic offer on");
+  expect(stdout).toMatch(/"hoarder" has held offers of cpus:2; .* for .*, now also offered to others/);
 
   expect(await call(waiting, accept(shown, "quick"))).toBe(202);
   expect((await hoarder.stream.nextOf("RESCIND")).rescind.offer_id).toEqual(held.id);

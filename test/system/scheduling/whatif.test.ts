@@ -43,7 +43,7 @@ test("explains invalid arguments", async () => {
     return stderr;
   };
   expect(await told("--log", folder, "--from", "1", "--policy", "drf")).toContain(
-    "give the data directory of a master",
+    "specify the data directory of a master",
   );
   expect(await told("--log", LOG, "--from", "999999", "--policy", "drf")).toMatch(
     /outside the log, which ends at entry \d+/,

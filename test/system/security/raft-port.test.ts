@@ -180,10 +180,10 @@ test("a master refuses to start with another member's certificate, or on a non-l
   const open = await start(...away);
   expect(open.code).toBe(1);
   expect(open.stderr).toMatch(
-    /10\.1\.2\.3:\d+ can be reached from other machines.*--raft-cert.*--insecure-raft/s,
+    /10\.1\.2\.3:\d+ is reachable from other machines.*--raft-cert.*--insecure-raft/s,
   );
   const foreign = await start(...away, "--raft-cert", cert, "--raft-key", key, "--raft-ca", ca);
-  expect(foreign.stderr).toMatch(/is a certificate of m1, not of this member: "x" must be/);
+  expect(foreign.stderr).toMatch(/was issued to m1, not to this member: "x" must be/);
   const half = await start(...away, "--raft-cert", cert);
-  expect(half.stderr).toMatch(/go together; --raft-key and --raft-ca is not given|--raft-key/);
+  expect(half.stderr).toMatch(/must be used together; missing: --raft-key and --raft-ca|--raft-key/);
 });

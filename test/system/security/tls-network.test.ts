@@ -116,11 +116,11 @@ test("closes connections without a certificate, without TLS 1.3 or without TLS",
 test("rejects mismatched, unreadable or expired TLS files with the reason", async () => {
   const read = (paths: Partial<TlsPaths>, member = "m1", nowMs = Date.now()) =>
     readTlsFiles({ ...m1, ...paths }, member, nowMs);
-  await expect(read({}, "m3")).rejects.toThrow(/certificate of m1, not of this member: "m3" must be/);
+  await expect(read({}, "m3")).rejects.toThrow(/issued to m1, not to this member: "m3" must be/);
   await expect(read({ key: m2.key })).rejects.toThrow(/is not the key of/);
   await expect(read({ ca: join(folder, "none") })).rejects.toThrow(/--raft-ca .*none cannot be read/);
   await expect(read({ cert: m1.key })).rejects.toThrow(/--raft-cert .* is not usable/);
-  await expect(read({}, "m1", Date.now() + 365 * 86_400_000)).rejects.toThrow(/has expired/);
+  await expect(read({}, "m1", Date.now() + 365 * 86_400_000)).rejects.toThrow(/expired at/);
 });
 
 test("ignores names that are embedded in quoted or nested certificate fields", () => {

@@ -85,7 +85,7 @@ test("shows a viewer the task, and explains why the shell, stop and logs are den
   await page.getByText("Permission denied").waitFor();
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByRole("link", { name: "Logs" }).click();
-  await page.getByText("let you see this").waitFor();
+  await page.getByText("grants you access to this file").waitFor();
   expect(browserErrors).toEqual([]);
 });
 

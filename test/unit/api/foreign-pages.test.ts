@@ -91,7 +91,7 @@ describe("the origin check allows", () => {
     expect(await statusOf({ Origin: "http://xn--bcher-kva.example:8080" })).toBe(200);
     expect(await statusOf({ Origin: "http://xn--bcher-kva.example" }), "another port").toBe(403);
     expect(await statusOf({ Origin: "http://evilops.example.com" })).toBe(403);
-    expect(() => readAllowedHosts(["two names"])).toThrow('--allowed-hosts: "two names" is no host');
+    expect(() => readAllowedHosts(["two names"])).toThrow('--allowed-hosts: "two names" is not a valid host');
   });
 
   it("a page behind a TLS proxy that the browser reports as same-origin", async () => {

@@ -94,7 +94,7 @@ test("an exported slice reproduces the same states byte for byte", async () => {
   expect(session.history.past).toMatchObject({ first: last - 21, last });
   expect((await say("list 5")).json).toEqual((await carryOut(here, "list 5")).json);
   session = here;
-  await expect(say(`export ${file}`)).rejects.toThrow("is there already");
+  await expect(say(`export ${file}`)).rejects.toThrow("already exists");
 });
 
 test("unpacks a file again after an interrupted unpack", async () => {
@@ -164,9 +164,9 @@ test("does not complete names that contain control characters", async () => {
 test("rejects a path that is neither a data directory nor an exported log", async () => {
   const file = join(folder, "text");
   await writeFile(file, "no log");
-  await expect(open(file)).rejects.toThrow("it is no exported log");
-  await expect(open(join(folder, "nothing"))).rejects.toThrow("there is no");
-  await expect(open(folder)).rejects.toThrow("give a master's data directory");
+  await expect(open(file)).rejects.toThrow("not an exported log");
+  await expect(open(join(folder, "nothing"))).rejects.toThrow("no such file");
+  await expect(open(folder)).rejects.toThrow("specify a master's data directory");
 });
 
 test("tepui debug runs one command with JSON output, or reads commands from a pipe", async () => {

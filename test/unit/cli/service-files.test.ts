@@ -58,7 +58,7 @@ test("keeps environment and label values exactly as written", async () => {
 
 test.each([
   ["x.yaml", "id: a\ncmd: [\n", /x\.yaml:\d: invalid YAML: /],
-  ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: no JSON: /],
+  ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: invalid JSON: /],
   ["empty.yaml", "# nothing\n", /empty\.yaml is empty/],
   ["text.yaml", "hello", /expected an app, pod or group/],
 ])("rejects %s and reports the location", async (name, text, message) => {

@@ -206,7 +206,7 @@ test.each([
   ["an object", { "work-dir": {} }, /string or a number/],
   ["an address that is none", '{\n"master": "a:b"}', /:2: "master": "a:b" is not an address/],
   ["a list as the whole", [], /must contain a JSON object/],
-  ["no JSON", '{"port": 1\n"once": true}', /config.json:2: no JSON: invalid character/],
+  ["no JSON", '{"port": 1\n"once": true}', /config.json:2: invalid JSON: invalid character/],
 ])("rejects a file with %s", async (_, content, message) => {
   await expect(seen("--config", await config(content))).rejects.toThrow(message);
 });

@@ -109,7 +109,7 @@ describe("an encoded status", () => {
 
   it.each([
     [
-      "with a uuid that is none",
+      "carrying an invalid uuid",
       encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING", uuid: new Uint8Array(17) }),
     ],
     ["nothing", Uint8Array.of()],

@@ -67,12 +67,12 @@ describe("RecordDecoder", () => {
   });
 
   it.each([
-    ["\n", "a record's length is missing"],
-    ["0\n", "a record of length 0"],
-    ["-1\nx", "a record's length is no number"],
-    ["1a\nx", "a record's length is no number"],
-    ["11\nhello world", "a record of 11 bytes, of which 10 are allowed"],
-    ["99999999999999999\n", "a record's length is too long"],
+    ["\n", "the record length is missing"],
+    ["0\n", "the record length is 0"],
+    ["-1\nx", "the record length is not a number"],
+    ["1a\nx", "the record length is not a number"],
+    ["11\nhello world", "the record length 11 exceeds the limit of 10 bytes"],
+    ["99999999999999999\n", "the record length has too many digits"],
   ])("rejects %j permanently", (stream, error) => {
     const decoder = new RecordDecoder(10);
     const outcomes = [...bytes(stream)].map((byte) => decoder.push(new Uint8Array([byte])));

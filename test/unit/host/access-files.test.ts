@@ -25,7 +25,7 @@ test("reads hand-edited and Windows files, and reports errors without quoting se
 
   await writeFile(credentials, '{"credentials": [{"principal": "kim", "secret": "s3cret" oops]}');
   const wrong = watchAccessFiles({ credentials }, silentTracer).catch((error: Error) => error.message);
-  expect(await wrong).toBe(`${credentials}: no JSON`);
+  expect(await wrong).toBe(`${credentials}: invalid JSON`);
 });
 
 test("reloads a changed file, and keeps the previous content if it is invalid", async () => {

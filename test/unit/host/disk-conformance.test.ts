@@ -158,6 +158,6 @@ describe.each([
 describe("the real disk", () => {
   it("rejects paths outside its directory", async () => {
     const { disk } = await realDisk();
-    expect(() => disk.read("../outside")).toThrow("leads out");
+    expect(() => disk.read("../outside")).toThrow("escapes");
   });
 });

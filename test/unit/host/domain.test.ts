@@ -13,7 +13,7 @@ describe("--domain", () => {
   });
 
   it.each([
-    ["{", "no JSON object"],
+    ["{", "not a JSON object"],
     ["{}", "has no fault_domain"],
     ['{"fault_domain":{"region":{"name":"eu"}}}', "the zone must be a name"],
     ['{"fault_domain":{"region":{"name":""},"zone":{"name":"z"}}}', "the region must be a name"],

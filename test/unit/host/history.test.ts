@@ -36,7 +36,7 @@ test("falls back to the main thread if there is no log to read", async () => {
   );
   await eventually("the thread to end", () => faults.length > 0);
   expect(isTold).toBe(true);
-  expect(faults).toEqual(["history.ended"]);
+  expect(faults).toEqual(["read-replica.exited"]);
   expect(await reader.list(ASKED)).toBeNull();
   await reader.stop();
   await rm(dataDirectory, { recursive: true });

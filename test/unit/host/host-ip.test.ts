@@ -10,7 +10,7 @@ test("an agent advertises the configured address, else its listen address, else 
   expect(await toldIp(undefined, "::1")).toBe("::1");
   for (const any of ["0.0.0.0", "::"]) expect(await toldIp(undefined, any)).toBeNull();
   expect(["127.0.0.1", "::1"]).toContain(await toldIp(undefined, "localhost"));
-  await expect(toldIp(NOWHERE, "::")).rejects.toThrow("give one with --ip");
+  await expect(toldIp(NOWHERE, "::")).rejects.toThrow("set one with --ip");
 });
 
 test("a master advertises the address of its host name, if it resolves", async () => {

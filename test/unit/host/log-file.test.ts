@@ -40,7 +40,7 @@ it("an aborted export leaves no file", async () => {
 
 it("a failed export leaves no file, and an existing file is never overwritten", async () => {
   await writeFile(join(folder, "out"), "mine");
-  await expect(exportLog(join(folder, "data"), join(folder, "out"))).rejects.toThrow("is there already");
+  await expect(exportLog(join(folder, "data"), join(folder, "out"))).rejects.toThrow("already exists");
   expect((await readdir(folder)).sort()).toEqual(["data", "out"]);
 });
 

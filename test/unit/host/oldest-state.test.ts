@@ -15,5 +15,5 @@ test("is the start of the log while that is archived, and then the oldest snapsh
   await rm(join(folder, "log", "archive"), { recursive: true });
   const oldest = await oldestKnownState(folder);
   expect((await stateBefore(folder, oldest + 1)).frameworks.size).toBeGreaterThan(0);
-  await expect(stateBefore(folder, oldest)).rejects.toThrow("not kept any more");
+  await expect(stateBefore(folder, oldest)).rejects.toThrow("no longer retained");
 });

@@ -4,8 +4,8 @@ import { opennessOf } from "../../../src/host/openness.ts";
 const open = { readonly: false, readwrite: false };
 
 test.each([
-  ["0.0.0.0", open, "whoever reaches it may do everything"],
-  ["::", { ...open, readwrite: true }, "without a name (readonly)"],
+  ["0.0.0.0", open, "anyone who can reach it may do everything"],
+  ["::", { ...open, readwrite: true }, "without authentication (readonly)"],
   ["10.0.0.1", { readonly: true, readwrite: true }, null],
   ["127.0.0.1", open, null],
   ["127.1.2.3", open, null],

@@ -34,7 +34,7 @@ describe("an agent", () => {
   it("does not start with fewer resources, and names the tasks that would not fit", async () => {
     const all = [work("a", [cpus(1), ports(31_000, 31_000)]), work("b", [cpus(1.5)])];
     expect(await check([cpus(2), ports(31_000, 32_000)], ...all)).toContain(
-      'task "b" needs cpus:1.5 and finds cpus:1.',
+      'task "b" needs cpus:1.5 but has cpus:1.',
     );
     expect(await check([cpus(4), ports(31_500, 32_000)], ...all)).toContain('task "a" needs');
   });

@@ -181,7 +181,7 @@ test("asks the handler for the size limit of each frame", async () => {
         for (const text of ["abc", "abcde", "abcdef", "a"]) connection.send(Buffer.from(text));
       });
   });
-  expect(await closed).toContain("longer than is allowed");
+  expect(await closed).toContain("exceeds the size limit");
   expect(received).toEqual(["abc", "abcde"]);
 });
 

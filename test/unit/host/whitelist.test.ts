@@ -43,7 +43,7 @@ test("reloads the file, and keeps the list while it is unreadable", async () => 
   await writeFile(file, "h2\n");
   await vi.waitFor(() => expect(list.hosts()).toEqual(new Set(["h2"])));
   await rm(file);
-  await vi.waitFor(() => expect(warned).toContain("whitelist not read"));
+  await vi.waitFor(() => expect(warned).toContain("failed to reload the whitelist"));
   expect(list.hosts()).toEqual(new Set(["h2"]));
 });
 

@@ -53,7 +53,7 @@ it("a task in a group needs room for the whole group", () => {
   expect(report?.wanted).toEqual(scalars({ cpus: 0.3, mem: 64 }));
   const text = report === null ? [] : whyText(JSON.parse(whyJson(report)));
   expect(text).toContain(
-    "  it belongs to a group that is launched as a whole (a, b), which needs cpus:0.3; mem:64",
+    "  it belongs to a task group (a, b), which needs cpus:0.3; mem:64",
   );
 });
 
