@@ -29,7 +29,7 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
   expect(hoarding).toContain("Role *: it competes for offers; it has no resources in this role.");
   expect(hoarding).toContain("The next cycle would offer it 0 of 1 agents; cpus:2; mem:2048 fits 0 of these");
   expect(hoarding).toContain("has nothing free; too small even when empty, it lacks mem:1024");
-  expect(hoarding).toMatch(/"hoarder" has held offers of cpus:4; .* since \d/);
+  expect(hoarding).toMatch(/"hoarder" has held offers of cpus:4; .* for \d/);
   const index = await lastIndex();
 
   const [offer] = hoarded;

@@ -52,7 +52,7 @@ describe("--resources", () => {
   });
 
   it.each([
-    ["cpu:4;memory:100", /"cpu" is no .* "cpus"\?; "memory" is no .* "mem"\?$/],
+    ["cpu:4;memory:100", /"cpu" is not a standard .* "cpus"\?; "memory" is not a standard .* "mem"\?$/],
     ["CPUS:4", /"cpus"/],
     ["dsik:100", /"disk"/],
     ["port:[1-2]", /"ports"/],
