@@ -71,9 +71,7 @@ function readForeign(status: EncodedStatus): Result<ReadStatus, string> {
   if (!decoded.ok) return decoded;
   const anew = encodeStatus(decoded.value);
   const facts = factsOf(Buffer.from(anew.bytes));
-  return facts === null
-    ? err("the status has no task id or an invalid uuid")
-    : ok({ facts, status: anew });
+  return facts === null ? err("the status has no task id or an invalid uuid") : ok({ facts, status: anew });
 }
 
 /** Expects a canonical message. Returns null if it has no task id, has an oversized uuid, or contains `data`. */

@@ -51,7 +51,8 @@ export function pageGuard({ own, allowed }: PageGuardOptions): PageGuard {
       return strangeName(asked?.name ?? String(host));
     if (origin === undefined) return null;
     const page = pageOf(String(origin));
-    if (page === null) return "Requests from an opaque origin (local files, sandboxed frames) are not allowed";
+    if (page === null)
+      return "Requests from an opaque origin (local files, sandboxed frames) are not allowed";
     const mayCall =
       (page.name === asked?.name && isPort(asked.port, page.port)) ||
       fellows.some((fellow) => fellow.port === page.port && fellow.name === page.name) ||

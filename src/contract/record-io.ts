@@ -59,7 +59,8 @@ export class RecordDecoder {
         this.#begin();
         return at + 1;
       }
-      if (byte < DIGIT_ZERO || byte > DIGIT_NINE) return this.#fail("the record length is not a number", piece);
+      if (byte < DIGIT_ZERO || byte > DIGIT_NINE)
+        return this.#fail("the record length is not a number", piece);
       if (++this.#digits > RECORD_LENGTH_DIGITS_MAX)
         return this.#fail("the record length has too many digits", piece);
       this.#length = this.#length * 10 + byte - DIGIT_ZERO;

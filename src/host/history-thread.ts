@@ -207,7 +207,8 @@ async function fetchNews(): Promise<void> {
     end ??= commit;
     if (entries.length === 0) return;
     for (const entry of entries) {
-      if (entry.index !== newest.index + 1) throw new Error(`entries before ${entry.index} are no longer available`);
+      if (entry.index !== newest.index + 1)
+        throw new Error(`entries before ${entry.index} are no longer available`);
       newest.take(entry);
     }
     feeds?.release();

@@ -25,7 +25,9 @@ export async function toldIp(told: string | undefined, listenHost: string): Prom
     return told !== undefined && isOwnNameOnly(host, address) ? null : address;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new Error(`cannot resolve "${host}" to an address to advertise to tasks (${reason}): set one with --ip`);
+    throw new Error(
+      `cannot resolve "${host}" to an address to advertise to tasks (${reason}): set one with --ip`,
+    );
   }
 }
 

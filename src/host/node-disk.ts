@@ -136,6 +136,8 @@ function plain(buffer: Buffer): Uint8Array {
 function within(top: string, path: string): string {
   const full = join(top, path);
   const inside = relative(top, full);
-  assert(inside !== ".." && !inside.startsWith(`..${sep}`), "the path escapes the disk's root directory", { path });
+  assert(inside !== ".." && !inside.startsWith(`..${sep}`), "the path escapes the disk's root directory", {
+    path,
+  });
   return full;
 }

@@ -179,7 +179,9 @@ export function aboutAgent(agent: Agent, { at }: Report): string {
 }
 
 function plannedText({ unavailableFrom }: Agent): string {
-  return unavailableFrom === null ? "" : `; its machine is scheduled for maintenance from ${time(unavailableFrom)}`;
+  return unavailableFrom === null
+    ? ""
+    : `; its machine is scheduled for maintenance from ${time(unavailableFrom)}`;
 }
 
 /** Describes a drained or deactivated agent. Returns null for any other. */
@@ -267,7 +269,9 @@ function closedText({ reason, also = [], own }: Extract<Verdict, { kind: "closed
       return own.length > 0 ? refusalTexts(own, at) : "has less free than the minimum offer size";
     case "all-excluded":
     case "all-refused":
-      return own.length > 0 ? refusalTexts(own, at) : "is declined or excluded by every framework that competes for it";
+      return own.length > 0
+        ? refusalTexts(own, at)
+        : "is declined or excluded by every framework that competes for it";
     case "cycle-full":
       return "will be offered in a later cycle, because this cycle reached its offer limit";
   }
@@ -320,7 +324,8 @@ export function boundText(bound: QuotaBound): string {
 function failureText({ constraint, value }: ConstraintFailure): string {
   const { selector, predicate } = constraint;
   const what = selector.kind === "attribute" ? `attribute ${selector.name}` : selector.kind;
-  const has = value.kind === "missing" ? "missing" : value.kind === "text" ? `"${value.text}"` : "not a text attribute";
+  const has =
+    value.kind === "missing" ? "missing" : value.kind === "text" ? `"${value.text}"` : "not a text attribute";
   return `${what} is ${has}, required: ${predicateText(predicate)}`;
 }
 

@@ -44,9 +44,7 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
     const text = await ask("waiting");
     return /the framework declined cpus:3; .* for role \*; the filter expires in (59|60) min/.test(text);
   });
-  expect(await ask("sleeper")).toMatch(
-    /Task sleeper is TASK_\w+ on .*, launched .* ago: cpus:1; mem:64\./,
-  );
+  expect(await ask("sleeper")).toMatch(/Task sleeper is TASK_\w+ on .*, launched .* ago: cpus:1; mem:64\./);
 
   expect(await ask("waiting", "--at", String(index))).toMatch(
     /has nothing free.* \("hoarder" has held offers of/,

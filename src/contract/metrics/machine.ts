@@ -76,7 +76,11 @@ export function machineFamilies(
             "Size of the file system that holds the data directory.",
             disk.sizeBytes,
           ),
-          gauge("tepui_disk_free_bytes", "Free space on the file system that holds the data directory.", disk.freeBytes),
+          gauge(
+            "tepui_disk_free_bytes",
+            "Free space on the file system that holds the data directory.",
+            disk.freeBytes,
+          ),
         ];
   return [
     gauge("tepui_machine_cpus", "Number of CPUs of this machine.", cpus),

@@ -206,7 +206,10 @@ const MASTER_UNIT = [
   "RestartPreventExitStatus=70 72",
 ];
 export const SERVICES_VARIABLES = "TEPUI_CA=ca.pem TEPUI_CERT=services.pem TEPUI_KEY=services.key";
-const SERVICES_UNIT = ["# The credentials with which it authenticates to the masters.", `Environment=${SERVICES_VARIABLES}`];
+const SERVICES_UNIT = [
+  "# The credentials with which it authenticates to the masters.",
+  `Environment=${SERVICES_VARIABLES}`,
+];
 const AGENT_UNIT = [
   "# Tasks outlive the agent: systemd must stop the agent's own process only, and leave its cgroups alone.",
   "KillMode=process",

@@ -34,7 +34,8 @@ export async function watchTlsFiles(
       tracer.info("certificates renewed");
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason !== fault) tracer.warn("failed to reload the certificates; keeping the previous ones", { reason });
+      if (reason !== fault)
+        tracer.warn("failed to reload the certificates; keeping the previous ones", { reason });
       fault = reason;
     }
   }

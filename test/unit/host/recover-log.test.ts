@@ -114,7 +114,7 @@ it("fails if no intact snapshot precedes the entries, since all would be dropped
   await expect(surveySurvivor(folder)).rejects.toThrow(only);
 });
 
-it("fails if the log has no entries", async () => {
+it("fails if there is no log", async () => {
   await rm(join(folder, "log"), { recursive: true });
-  await expect(surveySurvivor(folder)).rejects.toThrow("no log");
+  await expect(surveySurvivor(folder)).rejects.toThrow("not a log directory");
 });

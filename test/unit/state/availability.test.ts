@@ -310,7 +310,9 @@ it("why reports excluded agents and since when, scheduled maintenance, and down 
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId: id });
     return report === null ? "" : whyText(JSON.parse(whyJson(report))).join("\n");
   };
-  expect(text()).toContain("host: has been draining for 0.0 s: its tasks are being killed, and its resources are not offered");
+  expect(text()).toContain(
+    "host: has been draining for 0.0 s: its tasks are being killed, and its resources are not offered",
+  );
   cluster.do({ kind: "update-maintenance-schedule", windows });
   expect(text()).toContain("its machine is scheduled for maintenance from 1970-01-01T00:00:00.005Z");
   cluster.do({ kind: "start-maintenance", machines: [{ hostname: "host" }] });

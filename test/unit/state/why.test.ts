@@ -52,9 +52,7 @@ it("a task in a group needs room for the whole group", () => {
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId, taskId: asId<TaskId>("b") });
   expect(report?.wanted).toEqual(scalars({ cpus: 0.3, mem: 64 }));
   const text = report === null ? [] : whyText(JSON.parse(whyJson(report)));
-  expect(text).toContain(
-    "  it belongs to a task group (a, b), which needs cpus:0.3; mem:64",
-  );
+  expect(text).toContain("  it belongs to a task group (a, b), which needs cpus:0.3; mem:64");
 });
 
 describe("a search text", () => {
