@@ -1,39 +1,10 @@
 // User-facing behavior of the services core, on a virtual cluster with only the faults that each test injects.
 import { describe, expect, test } from "vitest";
-import type { AppDefinition, PathId } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import type { Changed, Locked } from "../../../../../src/frameworks/services/parts.ts";
-import type { Result } from "../../../../../src/kernel/result.ts";
+import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
+import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { app, pod } from "../placement-samples.ts";
+import { definitionOf, idOf, instancesOf, running, SECOND, web } from "./scenario.ts";
 import { World } from "./world.ts";
-
-const SECOND = 1_000;
-
-function web(more: Partial<AppDefinition> = {}): Readonly<Record<PathId, RunSpec>> {
-  return { "/web": app({ id: "/web", ...more }) };
-}
-
-async function running(more: Partial<AppDefinition> = {}, world = new World()): Promise<World> {
-  await world.change(web(more));
-  await world.settle();
-  return world;
-}
-
-function instancesOf(world: World): readonly Instance[] {
-  return [...world.services.state().instances.values()];
-}
-
-function idOf(changed: Result<Changed, Locked>): string {
-  const id = changed.ok ? changed.value.deploymentId : undefined;
-  if (id === undefined) throw new Error("there is no deployment");
-  return id;
-}
-
-function definitionOf(world: World, id = "/web"): AppDefinition {
-  const spec = world.services.state().wanted.specs.get(id);
-  if (spec?.kind !== "app") throw new Error(`there is no app ${id}`);
-  return spec.definition;
-}
 
 describe("the instance count", () => {
   test("follows the app's definition until the app is deleted", async () => {

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { readTime, writeTime } from "../../../../../src/frameworks/services/core/wall-time.ts";
+
+test.each([
+  "1970-01-01T00:00:00.000Z",
+  "1999-12-31T23:59:59.999Z",
+  "2000-02-29T01:02:03.004Z",
+  "2000-03-01T00:00:00.000Z",
+  "2028-02-29T12:00:00.000Z",
+  "2031-07-31T12:34:56.789Z",
+  "2100-02-28T23:59:59.999Z",
+  "2100-03-01T00:00:00.000Z",
+])("formats and parses %s as Date does", (text) => {
+  expect([writeTime(Date.parse(text)), readTime(text)]).toEqual([text, Date.parse(text)]);
+});
+
+test("parses any other format as 0", () => {
+  expect(readTime("2026-12-21")).toBe(0);
+});
