@@ -1,0 +1,462 @@
+// The jobs core, driven by single inputs: retries, kills, reconciliation, run history and changes to definitions.
+import { describe, expect, it } from "vitest";
+import type { TaskState, TaskStatus } from "../../../../src/contract/types.ts";
+import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
+import { type Kept, keyOf } from "../../../../src/frameworks/jobs/core/kept.ts";
+import {
+  ASK_AGAIN_MS,
+  DECLINE_SECONDS,
+  ENDED_RUNS_MAX,
+  LAUNCHES_PER_TURN_MAX,
+  LEFTOVERS_PER_TURN_MAX,
+  LOST_LAUNCHES_MAX,
+  REVIVE_AGAIN_MS,
+  UNREACHABLE_MS_MAX,
+} from "../../../../src/frameworks/jobs/core/limits.ts";
+import type { RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
+import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
+import type { JobDefinition, Schedule, Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
+import { seededRandom } from "../../../../src/kernel/random.ts";
+import { VirtualClock } from "../../raft/support/virtual-clock.ts";
+import { AGAIN, job, schedule } from "./world.ts";
+
+const SECOND = 1_000;
+const MINUTE = 60 * SECOND;
+
+/** The core with an in-memory store. Every task fits every offer, and the test sends all inputs itself. */
+class Harness {
+  readonly clock = new VirtualClock();
+  readonly store = new Map<string, Kept>();
+  readonly calls: SchedulerAction[] = [];
+  private readonly random = seededRandom(1);
+  private readonly placed: TaskToPlace[] = [];
+  jobs: RunningJobs = this.boot();
+
+  failOver(): void {
+    this.jobs.stop();
+    this.jobs = this.boot();
+  }
+
+  /** Sends one offer per agent. @returns the tasks that were launched */
+  async offer(agents: readonly string[] = ["a0"]): Promise<readonly TaskToPlace[]> {
+    const offers = agents.map((value) => ({
+      id: { value },
+      framework_id: { value: "F" },
+      agent_id: { value },
+      hostname: value,
+    }));
+    await this.jobs.take({ kind: "offers", offers });
+    return this.placed.splice(0);
+  }
+
+  /** @returns the ids of the tasks that one offer launched */
+  async launch(): Promise<readonly string[]> {
+    return (await this.offer()).map(({ taskId }) => taskId);
+  }
+
+  status(taskId: string | undefined, state: TaskState, more: Partial<TaskStatus> = {}): Promise<void> {
+    return this.jobs.take({ kind: "status", status: { task_id: { value: taskId ?? "" }, state, ...more } });
+  }
+
+  /** Returns the calls of one kind, and clears the list of all calls. */
+  sent(kind: SchedulerAction["kind"]): readonly SchedulerAction[] {
+    return this.calls.splice(0).filter((call) => call.kind === kind);
+  }
+
+  runs() {
+    return [...this.jobs.state().runs.values()].map(({ run }) => run);
+  }
+
+  private boot(): RunningJobs {
+    return startJobs(
+      {
+        clock: this.clock,
+        random: this.random,
+        calendar: createCalendar(),
+        place: (rest, request) => {
+          this.placed.push(request);
+          return { kind: "placed", operations: [{ type: "LAUNCH" }], rest };
+        },
+        persist: async (groups) => {
+          for (const entry of groups.flat()) {
+            if (entry.value === undefined) this.store.delete(keyOf(entry));
+            else this.store.set(keyOf(entry), entry);
+          }
+        },
+        send: (action) => void this.calls.push(action),
+      },
+      [...this.store.values()].reverse(),
+    );
+  }
+}
+
+async function defined(...definitions: readonly JobDefinition[]): Promise<Harness> {
+  const core = new Harness();
+  for (const definition of definitions) await core.jobs.define(definition, "create");
+  return core;
+}
+
+async function started(run: Partial<Work> = {}) {
+  const core = await defined(job("a", { run }));
+  await core.jobs.start("a");
+  const tasks = await core.launch();
+  core.calls.length = 0;
+  return { core, tasks, taskId: tasks[0] ?? "", runId: core.runs()[0]?.id ?? "" };
+}
+
+describe("a retry", () => {
+  it.each<[TaskState, Partial<TaskStatus>, boolean, boolean]>([
+    // State, more fields, the task had started, is retried with `retries: 0`.
+    ["TASK_FAILED", {}, true, false],
+    ["TASK_KILLED", {}, true, false],
+    ["TASK_GONE", {}, true, true],
+    ["TASK_KILLED", { reason: "REASON_AGENT_DRAINING" }, true, true],
+    ["TASK_FAILED", {}, false, false],
+  ])("after %s %j counts only the task's own failures", async (state, more, hadStarted, isRetried) => {
+    const { core, taskId } = await started({ restart: { ...AGAIN, retries: 0 } });
+    if (hadStarted) await core.status(taskId, "TASK_RUNNING");
+    await core.status(taskId, state, more);
+    expect(await core.launch()).toHaveLength(isRetried ? 1 : 0);
+    expect(core.runs()[0]?.end?.outcome).toBe(isRetried ? undefined : "failed");
+  });
+
+  it.each<[TaskState, Partial<TaskStatus>, TaskState, boolean]>([
+    ["TASK_UNKNOWN", {}, "TASK_STARTING", true],
+    ["TASK_DROPPED", {}, "TASK_STARTING", true],
+    ["TASK_LOST", { reason: "REASON_INVALID_OFFERS" }, "TASK_STAGING", true],
+    ["TASK_LOST", {}, "TASK_STAGING", false],
+    ["TASK_UNKNOWN", {}, "TASK_RUNNING", false],
+  ])(
+    "with the policy NEVER happens only if nothing ran: %s %j after %s",
+    async (state, more, before, isRetried) => {
+      const { core, taskId } = await started();
+      await core.status(taskId, before);
+      await core.status(taskId, state, more);
+      expect(await core.launch()).toHaveLength(isRetried ? 1 : 0);
+    },
+  );
+
+  it("of a dropped launch is limited", async () => {
+    const { core, taskId } = await started();
+    let launches = 0;
+    for (let id: string | undefined = taskId; id !== undefined; [id] = await core.launch()) {
+      launches++;
+      await core.status(id, "TASK_DROPPED");
+    }
+    expect([launches, core.runs()[0]?.end?.outcome]).toEqual([LOST_LAUNCHES_MAX, "failed"]);
+  });
+
+  it("backs off up to the maximum, also across failovers, until the active deadline", async () => {
+    const restart = {
+      ...AGAIN,
+      backoffSeconds: 2,
+      backoffFactor: 3,
+      maxBackoffSeconds: 10,
+      activeDeadlineSeconds: 18,
+    };
+    let { core, tasks } = await started({ restart });
+    for (const seconds of [2, 6, 10]) {
+      await core.status(tasks[0], "TASK_FAILED");
+      core.failOver();
+      await core.clock.advance(seconds * SECOND - 1);
+      expect(await core.launch()).toEqual([]);
+      await core.clock.advance(1);
+      tasks = await core.launch();
+      expect(tasks).toHaveLength(1);
+    }
+    await core.status(tasks[0], "TASK_FAILED");
+    expect(core.runs()[0]?.end?.outcome).toBe("failed");
+  });
+
+  it("ignores and kills the earlier attempt", async () => {
+    const { core, taskId } = await started({ restart: AGAIN });
+    await core.status(taskId, "TASK_GONE");
+    await core.launch();
+    for (const state of ["TASK_FINISHED", "TASK_UNREACHABLE", "TASK_UNKNOWN"] as const)
+      await core.status(taskId, state);
+    await core.status(taskId, "TASK_RUNNING", { agent_id: { value: "a0" } });
+    expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0" }]);
+    expect(core.runs()[0]?.end).toBeUndefined();
+  });
+});
+
+describe("an unreachable task", () => {
+  it.each([false, true])("fails after the timeout; with a failover: %s", async (hasFailover) => {
+    const { core, taskId } = await started();
+    await core.status(taskId, "TASK_UNREACHABLE");
+    if (hasFailover) core.failOver();
+    await core.clock.advance(UNREACHABLE_MS_MAX - 1);
+    await core.status(taskId, "TASK_UNREACHABLE");
+    expect(core.runs()[0]?.end).toBeUndefined();
+    await core.clock.advance(1);
+    expect(core.runs()[0]?.end).toMatchObject({
+      outcome: "failed",
+      message: expect.stringContaining(" 5 min"),
+    });
+  });
+
+  it.each([false, true])(
+    "gets a new timeout after it returned; unreachable again: %s",
+    async (isLostAgain) => {
+      const { core, taskId } = await started();
+      await core.status(taskId, "TASK_UNREACHABLE");
+      await core.clock.advance(MINUTE);
+      await core.status(taskId, "TASK_RUNNING");
+      if (isLostAgain) await core.status(taskId, "TASK_UNREACHABLE");
+      await core.clock.advance(UNREACHABLE_MS_MAX - 1);
+      expect(core.runs()[0]?.end).toBeUndefined();
+    },
+  );
+});
+
+describe("a run", () => {
+  it.each<[Partial<Work>, Partial<TaskStatus>, RegExp]>([
+    [{}, { message: "exit 3" }, /^exit 3$/],
+    [{}, { message: "" }, /^TASK_FAILED$/],
+    [{ timeLimitSeconds: 7 }, { reason: "REASON_MAX_COMPLETION_TIME_REACHED" }, /limit of 7 s/],
+    [{ instances: 3 }, { message: "exit 3" }, /^1 of 3 tasks .*task 2: exit 3$/],
+  ])("names its first failure: %j %j", async (work, more, message) => {
+    const { core, tasks } = await started(work);
+    for (const taskId of tasks.slice(0, -1)) await core.status(taskId, "TASK_FINISHED");
+    await core.status(tasks.at(-1), "TASK_FAILED", more);
+    expect(core.runs()[0]?.end?.message).toMatch(message);
+  });
+
+  it("that is stopping kills its live tasks until they exit, also after a failover", async () => {
+    const { core, tasks, runId } = await started({ instances: 2, restart: AGAIN });
+    const [done, taskId] = tasks;
+    await core.status(done, "TASK_FINISHED");
+    await core.jobs.stopRun("a", runId);
+    await core.jobs.stopRun("a", runId);
+    await core.status(taskId, "TASK_KILLING");
+    expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0" }]);
+    await core.status(taskId, "TASK_RUNNING");
+    core.failOver();
+    await core.jobs.take({ kind: "subscribed", frameworkId: "F" });
+    expect(core.sent("kill")).toMatchObject([{ taskId }, { taskId }]);
+    await core.status(taskId, "TASK_KILLED");
+    expect(core.runs()[0]?.end?.outcome).toBe("stopped");
+    expect(core.jobs.state().runs.get(runId)?.tasks.get(1)?.phase).toBe("stopped");
+  });
+
+  it("is not failed by maxLaunchDelay once a task was launched", async () => {
+    const { core } = await started({ maxLaunchDelay: 1 });
+    await core.clock.advance(2 * SECOND);
+    expect(core.runs()[0]?.stopping).toBeUndefined();
+  });
+
+  it.each([
+    [{ cmd: "echo " }, ["a b", "it's; id"], { cmd: "echo 'a b' 'it'\\''s; id'" }],
+    [{ cmd: "echo " }, [], { cmd: "echo " }],
+    [{ args: ["x"] }, ["a b"], { args: ["x", "a b"] }],
+  ])("of %j gets the arguments %j", async (command, args, expected) => {
+    const { cmd: _, ...work } = job("a").run;
+    const core = await defined({ ...job("a"), run: { ...work, ...command } });
+    expect(await core.jobs.start("a", args)).toMatchObject({ value: { work: expected } });
+  });
+
+  it("stays in the history until enough newer runs had the same outcome", async () => {
+    const core = await defined(job("a"));
+    const ids = [];
+    for (const state of ["TASK_FAILED", ...Array(ENDED_RUNS_MAX + 1).fill("TASK_FINISHED")]) {
+      await core.jobs.start("a");
+      ids.push(core.runs().at(-1)?.id);
+      await core.status((await core.launch())[0], state);
+      await core.clock.advance(1);
+    }
+    core.failOver();
+    expect(core.runs().map(({ id }) => id)).toEqual(ids.toSpliced(1, 1));
+    expect([...core.store.values()].filter(({ kind }) => kind === "task")).toHaveLength(ENDED_RUNS_MAX + 1);
+    expect(core.jobs.state().jobs.get("a")?.progress).toMatchObject({
+      successCount: ENDED_RUNS_MAX + 1,
+      failureCount: 1,
+    });
+  });
+});
+
+describe("offers", () => {
+  it("are shared round-robin, declined if unused, and suppressed when no run waits", async () => {
+    const core = await defined(job("a", { run: { instances: 2 } }));
+    await core.jobs.start("a");
+    await core.offer(["a0", "a1", "a2"]);
+    expect(core.calls).toMatchObject([
+      { kind: "revive" },
+      { kind: "accept", offerIds: ["a0"] },
+      { kind: "accept", offerIds: ["a1"] },
+      { kind: "decline", offerIds: ["a2"], refuseSeconds: DECLINE_SECONDS },
+      { kind: "suppress" },
+    ]);
+  });
+
+  it("go to older runs first", async () => {
+    const core = await defined(...["c", "a", "d", "b"].map((id) => job(id, { labels: { owner: id } })));
+    for (const id of ["c", "a", "d", "b"]) {
+      await core.jobs.start(id);
+      await core.clock.advance(1);
+    }
+    expect((await core.offer()).map(({ owner }) => owner)).toEqual(["c", "a", "d", "b"]);
+  });
+
+  it("are not filtered while a large run is launched in batches", async () => {
+    const core = await defined(job("a", { run: { instances: LAUNCHES_PER_TURN_MAX + 1 } }));
+    await core.jobs.start("a");
+    expect(await core.launch()).toHaveLength(LAUNCHES_PER_TURN_MAX);
+    expect(core.calls).toMatchObject([{ kind: "revive" }, { kind: "accept", refuseSeconds: 0 }]);
+  });
+
+  it("are revived periodically while a run waits", async () => {
+    const core = await defined(job("a"));
+    await core.jobs.start("a");
+    await core.jobs.start("a");
+    await core.clock.advance(2 * REVIVE_AGAIN_MS);
+    expect(core.sent("revive")).toHaveLength(4);
+    for (const taskId of await core.launch()) await core.status(taskId, "TASK_RUNNING");
+    await core.clock.advance(REVIVE_AGAIN_MS);
+    expect(core.sent("revive")).toEqual([]);
+  });
+});
+
+describe("reconciliation", () => {
+  it("repeats for a launch until its first status update", async () => {
+    const { core, tasks } = await started({ instances: 2 });
+    const [silent, confirmed] = tasks;
+    await core.status(confirmed, "TASK_STARTING");
+    await core.clock.advance(2 * ASK_AGAIN_MS);
+    const call = { kind: "reconcile", tasks: [{ taskId: silent, agentId: "a0" }] };
+    expect(core.sent("reconcile")).toEqual([call, call]);
+    await core.status(silent, "TASK_RUNNING");
+    await core.clock.advance(2 * ASK_AGAIN_MS);
+    expect(core.sent("reconcile")).toEqual([]);
+  });
+
+  it("after a subscription covers the live tasks, and then all tasks", async () => {
+    const { core, tasks } = await started({ instances: 2 });
+    await core.status(tasks[0], "TASK_FINISHED");
+    await core.jobs.take({ kind: "subscribed", frameworkId: "F" });
+    expect(core.calls).toEqual([
+      { kind: "reconcile", tasks: [{ taskId: tasks[1], agentId: "a0" }] },
+      { kind: "reconcile", tasks: [] },
+      { kind: "roles", roles: ["*"] },
+      { kind: "suppress", roles: [] },
+    ]);
+    core.failOver();
+    expect(core.jobs.state().frameworkId).toBe("F");
+  });
+});
+
+describe("a job", () => {
+  it("rejects requests that do not apply", async () => {
+    const { core, runId } = await started();
+    const { jobs } = core;
+    await jobs.define(job("b"), "either");
+    const results = await Promise.all([
+      jobs.define(job("a"), "create"),
+      jobs.define(job("x"), "replace"),
+      jobs.define(job("x", { dependencies: [{ id: "x" }] }), "create"),
+      jobs.start("x"),
+      jobs.remove("x"),
+      jobs.markSucceeded("x"),
+      jobs.stopRun("x", runId),
+      jobs.stopRun("b", runId),
+      jobs.remove("a"),
+    ]);
+    expect(results.map((result) => (result.ok ? "ok" : result.error.kind))).toEqual([
+      "exists",
+      "no-job",
+      "cycle",
+      "no-job",
+      "no-job",
+      "no-job",
+      "no-job",
+      "no-run",
+      "runs",
+    ]);
+  });
+
+  it("leaves nothing in the store after it is removed with its runs", async () => {
+    const { core, tasks } = await started({ instances: LEFTOVERS_PER_TURN_MAX + 1 });
+    const all = [...tasks, ...(await core.launch())];
+    await core.jobs.start("a");
+    await core.jobs.remove("a", { stopRuns: true });
+    expect([core.sent("kill").length, core.runs().length]).toEqual([all.length, 1]);
+    await Promise.all(all.map((taskId) => core.status(taskId, "TASK_KILLED")));
+    await core.clock.advance(SECOND);
+    expect([...core.store.keys()]).toEqual([]);
+  });
+
+  it("can be removed once no job depends on it", async () => {
+    const dependent = (id: string) => job(id, { dependencies: [{ id: "a" }] });
+    const core = await defined(job("a"), dependent("b"), dependent("c"));
+    await core.jobs.define(job("b"), "replace");
+    expect(await core.jobs.remove("a")).toMatchObject({ error: { dependents: ["c"] } });
+    await core.jobs.remove("c");
+    expect((await core.jobs.remove("a")).ok).toBe(true);
+  });
+
+  it("is not started by a dependency that failed", async () => {
+    const { core, taskId } = await started();
+    await core.jobs.define(job("b", { dependencies: [{ id: "a" }] }), "create");
+    await core.status(taskId, "TASK_FAILED");
+    expect(core.runs()).toHaveLength(1);
+  });
+
+  it("remembers only the met dependencies that it still has", async () => {
+    const dependingOn = (...ids: string[]) => job("z", { dependencies: ids.map((id) => ({ id })) });
+    const core = await defined(job("a"), job("b"), job("c"), dependingOn("a", "b", "c"));
+    await core.jobs.markSucceeded("a");
+    await core.jobs.markSucceeded("b");
+    expect(await core.jobs.define(dependingOn("a", "c"), "replace")).toMatchObject({
+      value: { progress: { met: ["a"] } },
+    });
+  });
+});
+
+describe("a schedule", () => {
+  const everyMinute = (more: Partial<Schedule> = {}) =>
+    job("a", { schedules: [schedule("* * * * *", more)] });
+
+  it.each<[Partial<Schedule>, Partial<Schedule>, number]>([
+    [{}, { startingDeadlineSeconds: 800 }, 1],
+    [{}, { cron: "*/2 * * * *" }, 0],
+    [{}, { timezone: "Europe/Berlin" }, 0],
+    [{}, { id: "other" }, 0],
+    [{ enabled: false }, {}, 0],
+    [{}, { enabled: false }, 0],
+  ])("makes up a missed run only if its times are unchanged: %j to %j", async (before, after, runs) => {
+    const core = await defined(everyMinute(before));
+    core.clock.pause(5 * MINUTE);
+    await core.jobs.define(everyMinute(after), "replace");
+    await core.clock.advance(SECOND);
+    expect(core.runs()).toHaveLength(runs);
+  });
+
+  it.each([true, false])("reports its next time and runs then only if it is enabled: %s", async (enabled) => {
+    const core = await defined(everyMinute({ enabled }));
+    const at = Math.ceil(core.clock.wallMs() / MINUTE) * MINUTE;
+    const next = [...core.jobs.state().jobs.values()].map((each) =>
+      core.jobs.next(each, schedule("* * * * *", { enabled })),
+    );
+    expect(next).toEqual([enabled ? at : undefined]);
+    await core.clock.advance(MINUTE);
+    expect((await core.offer()).map(({ scheduledAt }) => scheduledAt)).toEqual(enabled ? [at] : []);
+  });
+
+  it("fails a run that is not launched by the starting deadline", async () => {
+    const core = await defined(everyMinute({ startingDeadlineSeconds: 5 }));
+    await core.clock.advance(MINUTE);
+    expect(core.runs()).toMatchObject([
+      { end: { outcome: "failed", message: expect.stringContaining(" 5 s") } },
+    ]);
+  });
+
+  it("with REPLACE launches the new run only after the old one has exited", async () => {
+    const core = await defined(everyMinute({ concurrencyPolicy: "REPLACE" }));
+    await core.clock.advance(MINUTE);
+    const [old] = await core.launch();
+    await core.clock.advance(MINUTE);
+    expect(await core.launch()).toEqual([]);
+    await core.status(old, "TASK_KILLED");
+    expect(await core.launch()).toHaveLength(1);
+  });
+});
