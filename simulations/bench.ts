@@ -1,5 +1,5 @@
-// The fixed run by which the simulator's speed is measured: the size that the project's target names (three members, ten
-// agents, five frameworks), Raft's times as etcd has them by default (heartbeats every 100 ms, elections after 1 to 2 s), a steady workload, and every kind of fault now and then.
+// The fixed workload that measures the simulator's speed: three masters, ten agents, five frameworks, etcd's default
+// Raft timing (100 ms heartbeats, 1 to 2 s election timeout), steady load, and occasional faults of every kind.
 import { DEFAULT_POLICY } from "../src/state/policy.ts";
 import { FAULT_KINDS, type FaultKind, type SimOptions, swarmOptions, TICK_MS } from "./options.ts";
 
@@ -9,13 +9,13 @@ const MINUTE_MS = 60_000;
 export const BENCH_TICKS = (60 * MINUTE_MS) / TICK_MS;
 
 export interface BenchKind {
-  /** Next to no work: a launch every twelve minutes and framework. */
+  /** Almost no load: each framework launches once every twelve minutes. */
   readonly idle: boolean;
-  /** Without faults. */
+  /** No faults. */
   readonly calm: boolean;
 }
 
-/** @param ticks before all is healed */
+/** @param ticks length of the fault phase */
 export function benchOptions(ticks: number, { idle, calm }: BenchKind): SimOptions {
   return {
     ...swarmOptions("bench", ticks),

@@ -1,5 +1,5 @@
-// When a healed cluster is at rest: one leader, everybody connected, every task ended and acknowledged, all members
-// equally far.
+// Defines when a healed cluster has converged: it has a leader, all clients are connected, all tasks are terminal and
+// acknowledged, and all members have applied the whole log.
 
 import type { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
@@ -15,7 +15,7 @@ export interface Cluster {
   readonly replayed: SameState;
 }
 
-/** What is still missing; null when the cluster is at rest. */
+/** Returns the reason why the cluster has not converged, or null if it has. */
 export function whyNotAtRest(cluster: Cluster): string | null {
   const leader = cluster.masters.find(({ master }) => master?.status().ready === true)?.master;
   if (leader == null) return "no leader";
@@ -30,17 +30,17 @@ export function whyNotAtRest(cluster: Cluster): string | null {
   );
 }
 
-/** Whether a core has a leader that all of it has found. */
+/** Checks that the core has a leader and that all of its machines are connected to that leader. */
 export class CoreWatch {
   readonly #core: Core;
-  /** The last index of the leader's log when it was first seen to lead. */
+  /** The leader's last log index when it was first observed. */
   #target: { readonly term: number; readonly index: number } | null = null;
 
   constructor(core: Core) {
     this.#core = core;
   }
 
-  /** What is still missing; null when nothing is. */
+  /** Returns the reason why the core has not converged, or null if it has. */
   whyNotRight(): string | null {
     const { masters, agents, frameworks } = this.#core;
     const leader = masters.find(({ master }) => master?.status().ready === true)?.master?.status();
@@ -64,7 +64,7 @@ function behind({ masters, replayed }: Cluster, lastIndex: number): string | nul
     const status = master?.status();
     const isThere = status?.commitIndex === lastIndex && status.appliedIndex === lastIndex;
     if (!isThere) return `${name} is at ${status?.commitIndex ?? "nothing"}, not ${lastIndex}`;
-    if (master?.state().eventCount !== replayed.state.eventCount) return `${name} has other events`;
+    if (master?.state().eventCount !== replayed.state.eventCount) return `${name} has a different event count`;
   }
   return null;
 }
@@ -74,7 +74,7 @@ function absentAgent({ agents, replayed }: Cluster): string | null {
     const status = agent?.status();
     if (status?.link.registered !== true) return `agent ${name} is not registered`;
     const known = [...replayed.state.agents.values()].find(({ id }) => id === status.agentId);
-    if (known?.connection.kind !== "connected") return `the cluster misses agent ${name}`;
+    if (known?.connection.kind !== "connected") return `the master does not see agent ${name} as connected`;
   }
   return null;
 }
@@ -83,14 +83,14 @@ function absentFramework({ frameworks, replayed }: Cluster): string | null {
   for (const { name, framework, store } of frameworks) {
     if (framework?.isSubscribed !== true) return `framework ${name} is not subscribed`;
     const known = [...replayed.state.frameworks.values()].find(({ id }) => id === store.id);
-    if (known?.connection.kind !== "connected") return `the cluster misses framework ${name}`;
+    if (known?.connection.kind !== "connected") return `the master does not see framework ${name} as connected`;
   }
   return null;
 }
 
 /**
- * Tasks of an agent that died before it had written down which one it is: its machine came back as another one, and the
- * cluster waits for the old one, as it must.
+ * Tasks of an agent that died before it checkpointed its id. The machine registered again under a new id, and the
+ * cluster correctly keeps waiting for the old agent.
  */
 export function strandedTasks({ agents, replayed }: Cluster): ReadonlySet<string> {
   const present = presentAgents(agents);
@@ -101,11 +101,11 @@ export function strandedTasks({ agents, replayed }: Cluster): ReadonlySet<string
   return stranded;
 }
 
-/** One whose framework is there to acknowledge it. */
+/** Finds an unacknowledged operation of a connected framework. */
 function openOperation({ replayed: { state } }: Cluster): string | null {
   for (const { operationId, frameworkId } of state.operations.values()) {
     if (state.frameworks.get(frameworkId)?.connection.kind !== "connected") continue;
-    return `the end of operation ${operationId} of ${frameworkId} is not acknowledged`;
+    return `the terminal status of operation ${operationId} of ${frameworkId} is not acknowledged`;
   }
   return null;
 }
@@ -115,8 +115,8 @@ function presentAgents(agents: readonly AgentMachine[]): ReadonlySet<string | nu
 }
 
 /**
- * A framework also waits for a task whose launch never arrived when its agent has become another one: of what may be on an
- * agent that is silent the cluster says no more than that.
+ * Ignores tasks sent to an agent that has since changed its id, even if the launch never arrived: the cluster can only
+ * report them as unreachable.
  */
 function openTask(cluster: Cluster): string | null {
   const { agents, frameworks, replayed } = cluster;
@@ -140,7 +140,7 @@ function busyAgent({ agents }: Cluster): string | null {
   for (const { name, agent, runtime } of agents) {
     if (runtime.containers.size > 0) return `agent ${name} has ${runtime.containers.size} containers`;
     const tasks = agent?.status().tasks ?? [];
-    if (tasks.length > 0) return `agent ${name} keeps task ${tasks[0]?.taskId} in ${tasks[0]?.state}`;
+    if (tasks.length > 0) return `agent ${name} still has task ${tasks[0]?.taskId} in ${tasks[0]?.state}`;
   }
   return null;
 }

@@ -1,5 +1,5 @@
-// Somebody who counts in a store of the cluster, by compare-and-set and by way of any master that believes to lead. An answer
-// that does not come is asked for again, in the same words. Each step is to be carried out once.
+// A client that increments a counter in the key-value store by compare-and-set, through any master that considers
+// itself leader. It retries the identical request if the response is lost. Each increment must be applied exactly once.
 import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master } from "../src/master/types.ts";
@@ -14,21 +14,21 @@ const check: Check = checkOf("stores");
 const STORE = { owner: "counter", name: "steps" };
 const KEY = "count";
 const LOST_ANSWERS = 0.2;
-/** Between two attempts. */
+/** Delay between attempts. */
 const ATTEMPT_MS: Range = { low: 50, high: 1_500 };
 
 export interface CounterParts {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly masters: readonly MasterMachine[];
-  /** What it finds wrong between two events. */
+  /** Reports a violation that is detected asynchronously. */
   readonly failed: (error: unknown) => void;
 }
 
 export class Counter {
   readonly #parts: CounterParts;
   readonly #life: Life = { name: "counter", alive: true };
-  /** Steps that were answered as done, and the version that the last one gave. */
+  /** The number of acknowledged increments, and the version returned by the last one. */
   #count = 0;
   #version = 0;
 
@@ -51,14 +51,14 @@ export class Counter {
     this.#life.alive = false;
   }
 
-  /** @param state of a cluster at rest */
+  /** @param state the state after convergence */
   check({ stores }: ClusterState): void {
     const found = Number(findStore(stores, STORE)?.entries.get(KEY)?.value ?? 0);
     const isRight = found === this.#count || found === this.#count + 1;
-    check(isRight, "a change of a store was lost, or happened twice", () => ({ found, count: this.#count }));
+    check(isRight, "a store change was lost or applied twice", () => ({ found, count: this.#count }));
   }
 
-  /** The same step may be under way several times, and be answered late. */
+  /** Several attempts of one increment may be in flight, and responses may be late. */
   async #step(master: Master, count: number, isHeard: boolean): Promise<void> {
     const outcome = await master.submit({
       kind: "change-store",
@@ -74,7 +74,7 @@ export class Counter {
       this.#version = outcome.reply.revision;
     } else if (outcome.kind === "rejected" && outcome.rejection.code === "store-conflict") {
       const isTrue = await master.confirmRead();
-      check(!isTrue || count !== this.#count + 1, "a step that nobody else takes is in conflict", () => ({
+      check(!isTrue || count !== this.#count + 1, "the only writer got a conflict", () => ({
         count,
       }));
     }

@@ -1,6 +1,6 @@
-// The fault "disk rolled back to any earlier state": images of the members' disks are taken throughout a run, and one member at
-// a time is restored from one of them. The fault stays within what docs/internals/safety.md guarantees: the other voters hold everything
-// that the member has acknowledged, and have a leader in its term or a later one.
+// The disk rollback fault: takes images of the members' disks throughout a run and restores one member at a time from
+// an image. It stays within the guarantees of docs/internals/safety.md: the other voters have every entry that the member
+// acknowledged, and a leader in the member's term or a later one.
 import type { Random } from "../src/kernel/ports.ts";
 import { below, chance, pick, seededRandom } from "../src/kernel/random.ts";
 import type { RaftStatus } from "../src/raft/index.ts";
@@ -9,10 +9,10 @@ import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 
 const POLL_MS = 20;
-/** Mean times between two images of a member. */
+/** Mean intervals between two images of a member. */
 const IMAGE_EVERY_MS = 2_000;
 const DIVERGING_IMAGE_EVERY_MS = 40;
-/** Per member; a further image replaces a random one. */
+/** Per member. Beyond this, a new image replaces a random one. */
 const IMAGES_MAX = 6;
 
 interface Image {
@@ -53,8 +53,8 @@ export class DiskRollback<Member extends Machine<Surroundings>> {
   }
 
   /**
-   * Takes images until the life ends.
-   * @param strike injects the fault; called at the worst time, which a random schedule would rarely meet
+   * Takes images for as long as `life` is alive.
+   * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
    */
   start(life: Life, strike: () => void): void {
     this.#parts.loop.schedule(POLL_MS * 1_000, life, () => {
@@ -125,13 +125,16 @@ export class DiskRollback<Member extends Machine<Surroundings>> {
   }
 }
 
-/** True if the image is of an earlier term and its log is as long as what the member has acknowledged in this one. */
+/**
+ * True if the image is from an earlier term but its log is as long as the prefix that the member acknowledged in this
+ * term.
+ */
 function hidesLoss(leader: RaftStatus, image: RaftStatus): boolean {
   const match = leader.followers.find(({ id }) => id === image.self)?.match ?? 0;
   return image.term < leader.term && image.commit < match && match <= image.durable;
 }
 
-/** True if a majority without the member holds all of its log, in the present membership and in that of the image. */
+/** True if a majority without the member has all of its log, in both the current membership and the image's. */
 function isCovered(leader: RaftStatus, member: RaftStatus, image: RaftStatus): boolean {
   if (leader.self === member.self || leader.term < member.term) return false;
   const needed = Math.max(member.last, leader.commit);

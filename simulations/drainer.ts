@@ -1,6 +1,5 @@
-// An operator who takes agents out of the offers and drains them, plans maintenance of their machines, and takes it all
-// back, by way of any master that believes to lead. When faults are over every agent is active again: that takes until the
-// drains that were begun have come to their end.
+// An operator that deactivates, drains and reactivates agents and schedules maintenance, through any master that
+// considers itself leader. After the fault phase it reactivates every agent, once its drain has finished.
 import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master } from "../src/master/types.ts";
@@ -10,9 +9,9 @@ import type { Trace } from "../src/simulation/virtual/trace.ts";
 import { machineOf } from "../src/state/machines.ts";
 import type { Agent, AgentSpec, ClusterState, MaintenanceWindow } from "../src/state/model.ts";
 
-/** Between two looks at what is left to be taken back. Milliseconds. */
+/** Polling interval while reverting. */
 const LOOK_MS = 500;
-/** Longest graces that are allowed. Nanoseconds. */
+/** Values for the maximum grace period, in nanoseconds. */
 const GRACES: readonly (bigint | null)[] = [null, 0n, 1_000_000_000n, 60_000_000_000n];
 
 export interface DrainerParts {
@@ -20,7 +19,7 @@ export interface DrainerParts {
   readonly random: Random;
   readonly trace: Trace;
   readonly masters: readonly MasterMachine[];
-  /** Mean time between two orders. Milliseconds. */
+  /** Mean interval between actions. */
   readonly everyMs: number;
 }
 
@@ -40,14 +39,14 @@ export class Drainer {
     });
   }
 
-  /** From now on all is taken back. */
+  /** Stops new actions and starts reverting the earlier ones. */
   stop(): void {
     this.#life.alive = false;
     this.#life = { name: "drainer", alive: true };
     this.#takeBack();
   }
 
-  /** What is not taken back yet; null if nothing. @param state of the newest entry */
+  /** Describes what is still to be reverted, or returns null. @param state the latest committed state */
   whyNotDone(state: ClusterState): string | null {
     if (state.maintenance.machines.size > 0) return "there is a maintenance schedule";
     const out = [...state.agents.values()].find(isOut);
@@ -92,7 +91,7 @@ export class Drainer {
     this.#parts.loop.schedule(LOOK_MS * 1_000, this.#life, () => this.#takeBack());
   }
 
-  /** One that believes to lead: with a cut in the network there may be several. */
+  /** Picks a master that considers itself leader. During a partition there may be several. */
   #leader(): Master | null {
     const { masters, random } = this.#parts;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
@@ -100,7 +99,7 @@ export class Drainer {
   }
 }
 
-/** One that came back as another agent stays away for ever, and its drain is never done. */
+/** Ignores disconnected agents: an agent that returned under a new id never finishes its drain. */
 function isOut({ deactivation, connection }: Agent): boolean {
   return deactivation !== undefined && connection.kind === "connected";
 }

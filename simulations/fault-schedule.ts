@@ -1,17 +1,16 @@
-// When faults of each kind happen: at random moments, independent of each other, with a mean time between two of a kind.
-// What they do belongs to the worlds.
+// Schedules each kind of fault as an independent Poisson process. The worlds define what the faults do.
 import type { Random } from "../src/kernel/ports.ts";
 import { below } from "../src/kernel/random.ts";
 import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
 
 export interface FaultSchedule<Kind extends string> {
   readonly loop: EventLoop;
-  /** Nothing happens any more once it is over. */
+  /** Injection stops when this ends. */
   readonly life: Life;
   readonly random: Random;
-  /** Mean time between two faults of a kind; kinds that are left out do not happen. Milliseconds. */
+  /** Mean interval by kind. Omitted kinds are never injected. */
   readonly everyMs: Readonly<Partial<Record<Kind, number>>>;
-  /** How often each has happened. */
+  /** Number of injections by kind. */
   readonly counts: Map<Kind, number>;
   readonly inject: Readonly<Record<Kind, () => void>>;
 }

@@ -1,5 +1,5 @@
-// What goes wrong in a simulated world, when and for how long. Every fault has an end of its own; what ends them all at
-// once, for a part of the machines or for everybody, is in healing.ts.
+// The faults of the cluster world, with their timing and duration. Each fault ends by itself; healing.ts ends all of
+// them at once.
 import type { Random } from "../src/kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../src/kernel/random.ts";
 import type { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
@@ -26,24 +26,26 @@ export interface FaultParts {
   readonly frameworks: readonly Machine[];
 }
 
-/** Disk operations after which a process crashes at the latest, and turns of its promises after one of them. */
+/**
+ * Upper bounds on the disk operations before a crash, and on the microtasks between the last operation and the crash.
+ */
 const CRASH_OPERATIONS_MAX = 40;
 const CRASH_TURNS_MAX = 40;
-/** What the thread that decides has to do in one turn of its loop, at times. */
+/** Durations for which the state machine thread is blocked. */
 const BUSY_MS = [20, 100, 500, 500, 2_000, 8_000];
-/** A clock that is set, by hand or by a bad server, is right or far off; until it is set again. */
+/** Wall clock errors after a manual or bad NTP adjustment. Each lasts until the next adjustment. */
 const CLOCKS_WRONG_MS = [0, 0, 0, 3_600_000, -3_600_000, 2 * 86_400_000, -2 * 86_400_000];
-/** What a disk that is getting full has left. */
+/** Maximum free space on a nearly full disk. */
 const ROOM_BYTES_MAX = 20_000;
 
 export class Faults {
-  /** How often each has happened. */
+  /** Number of injections by kind. */
   readonly counts = new Map<FaultKind, number>();
   readonly #parts: FaultParts;
   readonly #life: Life = { name: "faults", alive: true };
-  /** How far wall clocks are set wrong. */
+  /** The current wall clock error of each machine. */
   readonly #wrongMs = new Map<Machine, number>();
-  /** Of its own, so that all else goes as it went before there were such clocks. */
+  /** A separate generator, so that clock faults do not change the other choices of recorded seeds. */
   readonly #clocks: Random;
   readonly #rollback: DiskRollback<MasterMachine>;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
@@ -107,12 +109,12 @@ export class Faults {
       this.#rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
-  /** Nothing new goes wrong; what is wrong stays so. */
+  /** Stops injecting faults. Active faults remain. */
   stop(): void {
     this.#life.alive = false;
   }
 
-  /** A process that ended in another way than by a fault is started again, by whoever looks after its machine. */
+  /** Restarts a process that exited, after a delay, as a process supervisor would. */
   restart(machine: Machine): void {
     if (machine.isAbandoned) return;
     const { loop, options, random } = this.#parts;
@@ -143,7 +145,7 @@ export class Faults {
     if (machine.isUp) machine.stop(() => this.restart(machine));
   }
 
-  /** Started again with a slip in its flags, which is put right when somebody has seen it. */
+  /** Restarts the agent with wrong flags, and corrects them after a delay. */
   #misconfigure(machine: AgentMachine): void {
     const { loop, options, random } = this.#parts;
     if (!machine.isUp || machine.isMisconfigured) return;
@@ -215,7 +217,7 @@ export class Faults {
     this.#later(options.cutMs, () => setSpeed(1, options.disk.latencyMs));
   }
 
-  /** Never of so many members that nobody is left who knows what was committed. */
+  /** Affects at most a minority, so that committed entries always survive. */
   #loseData(loss: "sector" | "all"): void {
     const { masters, operator, options } = this.#parts;
     const machine = this.#one(masters);
@@ -291,5 +293,5 @@ export class Faults {
   }
 }
 
-/** For processes that end when faults are over. */
+/** For restarts after the fault phase. */
 const afterwards: Life = { name: "restart", alive: true };

@@ -1,4 +1,4 @@
-// A machine with the scheduler of a simulated framework.
+// A machine that runs the scheduler of a simulated framework.
 import type { Clock, Random } from "../src/kernel/ports.ts";
 import { Machine, type WorldParts } from "../src/simulation/machines/machine.ts";
 import { membersOf } from "../src/simulation/machines/master-machine.ts";

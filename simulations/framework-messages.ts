@@ -1,4 +1,4 @@
-// What a simulated framework says and hears, as bytes and as data.
+// Builds, encodes and decodes a simulated framework's messages.
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../src/contract/codec.ts";
 import { messageTypes } from "../src/contract/message-types.ts";
 import type { KillPolicy, Offer, SchedulerCall, SchedulerEvent, TaskInfo } from "../src/contract/types.ts";
@@ -15,7 +15,7 @@ export interface TaskNeeds {
   readonly mem: number;
 }
 
-/** A task that does what the workload says. */
+/** Builds a task whose behavior is drawn from the workload. */
 export function taskInfo(random: Random, workload: Workload, needs: TaskNeeds): TaskInfo {
   const { id, agentId } = needs;
   const variables = {
@@ -43,7 +43,7 @@ export function graceOf(ms: number): { readonly kill_policy: KillPolicy } {
   return { kill_policy: { grace_period: { nanoseconds: BigInt(ms) * 1_000_000n } } };
 }
 
-/** Of what is not reserved. */
+/** Counts only unreserved resources. */
 export function scalarOf(offer: Offer, name: string): number {
   const found = (offer.resources ?? []).filter(
     (resource) =>
@@ -62,6 +62,6 @@ export function decodeEvent(encoding: Encoding, body: Uint8Array): SchedulerEven
     encoding === "protobuf"
       ? decodeProtobuf(messageTypes.SchedulerEvent, body)
       : decodeJson(messageTypes.SchedulerEvent, new TextDecoder().decode(body));
-  if (!decoded.ok) throw new Error(`a master sent an event that does not decode: ${decoded.error}`);
+  if (!decoded.ok) throw new Error(`a master sent an event that cannot be decoded: ${decoded.error}`);
   return decoded.value;
 }

@@ -1,5 +1,5 @@
-// What a simulated framework reserves and gives back by operations with ids: each reservation is of 1 MB of disk with a
-// label of its own. What it was told to be finished is checked against the cluster at the end.
+// A simulated framework's RESERVE and UNRESERVE operations, with operation feedback. Each reservation is 1 MB of disk
+// with a unique label. Operations reported as finished are checked against the final cluster state.
 import type {
   Offer,
   OfferOperation,
@@ -18,7 +18,7 @@ const check: Check = checkOf("operations");
 const MEGABYTE_MILLIS = 1_000;
 const UNDO = "-undo";
 
-/** By label, as it is kept in the framework's database; what is asked for is in it before the call leaves. */
+/** A reservation in the framework's database, keyed by label. The intent is recorded before the call is sent. */
 export interface OwnReservation {
   readonly label: string;
   readonly agentId: string;
@@ -29,7 +29,7 @@ export interface OwnReservation {
 
 export type OwnReservations = Map<string, OwnReservation>;
 
-/** What it asks for beside tasks in an ACCEPT of the offer. @param rate 0 to 1 */
+/** Returns the operations to add to an ACCEPT of the offer. `rate` is their probability. */
 export function ownOperations(
   random: Random,
   own: OwnReservations,
@@ -43,7 +43,7 @@ export function ownOperations(
     : [reserve(random, own, offer, facts)];
 }
 
-/** The acknowledgement that the status asks for; null if none. */
+/** Records the status and returns the acknowledgement to send, if it needs one. */
 export function operationTold(own: OwnReservations, status: OperationStatus): SchedulerCall | null {
   const { operation_id, state, uuid, agent_id } = status;
   if (operation_id === undefined) return null;
@@ -58,7 +58,7 @@ export function operationTold(own: OwnReservations, status: OperationStatus): Sc
   return { type: "ACKNOWLEDGE_OPERATION_STATUS", acknowledge_operation_status };
 }
 
-/** @param state of a cluster at rest. What was on an agent that is forgotten is forgotten with it. */
+/** Skips agents that have been removed. @param state the state after convergence */
 export function checkOwnReservations(state: ClusterState, own: OwnReservations): void {
   for (const reservation of own.values()) {
     const { label, agentId, isReserved, undoAsked, isUndone } = reservation;
@@ -68,10 +68,10 @@ export function checkOwnReservations(state: ClusterState, own: OwnReservations):
     const millis = found.map(({ value }) => (value.kind === "scalar" ? value.millis : 0));
     const facts = () => ({ ...reservation, millis });
     const isOnce = millis.length === 0 || millis.join() === String(MEGABYTE_MILLIS);
-    check(isOnce, "what a framework has reserved is there twice, or in part", facts);
-    if (isUndone) check(millis.length === 0, "what a framework has unreserved is still reserved", facts);
+    check(isOnce, "a framework's reservation is duplicated or partial", facts);
+    if (isUndone) check(millis.length === 0, "resources that a framework unreserved are still reserved", facts);
     else if (isReserved && !undoAsked)
-      check(millis.length === 1, "what a framework has reserved is lost", facts);
+      check(millis.length === 1, "a framework's reservation was lost", facts);
   }
 }
 

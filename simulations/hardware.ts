@@ -1,12 +1,12 @@
-// What the agents of a simulated world have, and how their containers behave.
+// The resources and container behavior of the agents in a simulated world.
 import type { AgentParts } from "../src/simulation/machines/agent-machine.ts";
 import { absentEdges } from "../src/simulation/virtual/absent-edges.ts";
 import { type ContainerObserver, conductFromEnvironment } from "../src/simulation/virtual/sim-runtime.ts";
 import type { SimOptions } from "./options.ts";
 
-/** Of the disk that is reserved on each agent from the beginning: its role and its size. Megabytes. */
+/** The static disk reservation on each agent. */
 export const STATIC_DISK = { role: "batch", megabytes: 64 } as const;
-/** Of each agent, beside what is reserved. */
+/** Unreserved disk per agent. */
 const DISK_MEGABYTES = 4_096;
 
 export function agentParts(options: SimOptions, observer: ContainerObserver): AgentParts {

@@ -1,5 +1,5 @@
-// The ends of all faults. First a core is healed: a quorum of the masters, some agents and frameworks and the paths
-// between them; what is left broken stays broken for good, and the core has to come right without it. Then everybody is.
+// Ends all faults in two steps. First it heals a core: a quorum of masters, some agents and frameworks, and the links
+// between them. The core must converge while the rest stays broken. Then it heals everything.
 import type { Random } from "../src/kernel/ports.ts";
 import { below, between, pick } from "../src/kernel/random.ts";
 import type { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
@@ -15,28 +15,34 @@ export interface Core {
   readonly frameworks: readonly FrameworkMachine[];
 }
 
-/** What a machine outside the core is like. deaf: nothing reaches it; mute: nothing of it reaches the core. */
+/**
+ * States of a machine outside the core. deaf: it receives nothing from the core; mute: the core receives nothing from
+ * it.
+ */
 const CONDITIONS = ["down", "cut-off", "deaf", "mute", "disk-hangs"] as const;
 
-/** Longest election timeout if the options do not say. Milliseconds. */
+/** The default maximum election timeout. */
 const ELECTION_MS_MAX = 2_000;
-/** Until a core has a leader that everybody in it has found, apart from waits that the options draw. Milliseconds. */
+/** Time allowed for the core to converge, in addition to the timeouts in the options. */
 const CORE_MS = 60_000;
 
-/** Ticks in which the core has to come right. */
+/** Returns the number of ticks within which the core must converge. */
 export function coreTicks({ giveUpMs, raft }: SimOptions): number {
   const elections = (raft.electionMaxMs ?? ELECTION_MS_MAX) * 20;
   return Math.ceil((CORE_MS + 2 * giveUpMs.high + elections) / TICK_MS);
 }
 
-/** False while so many members are healing that a quorum need not do without the others: at the foundation, mostly. */
+/**
+ * False unless a majority has intact disks. Otherwise a quorum may need the remaining members, typically during
+ * bootstrap.
+ */
 export function mayHaveCore({ masters }: Pick<Core, "masters">): boolean {
   return masters.filter(({ damage }) => damage === "none").length > masters.length / 2;
 }
 
 /**
- * Members whose disks have lost nothing come first: they are a majority, and only they are sure to have everything. One
- * that remembers nothing is left out: it is healed by all the others together.
+ * Prefers members with intact disks: they are a majority, and only they are certain to have every entry. Excludes
+ * members with an empty disk, whose recovery needs all other members.
  */
 export function drawCore(random: Random, { masters, agents, frameworks }: Core): Core {
   const majority = Math.floor(masters.length / 2) + 1;
@@ -51,7 +57,7 @@ export function drawCore(random: Random, { masters, agents, frameworks }: Core):
   };
 }
 
-/** Heals the core and breaks the rest for good. */
+/** Heals the core and leaves every other machine broken. */
 export function healCore(parts: FaultParts, core: Core): void {
   const { network, trace, masters, agents, frameworks, random } = parts;
   const inside = new Set<Machine>([...core.masters, ...core.agents, ...core.frameworks]);
@@ -65,7 +71,7 @@ export function healCore(parts: FaultParts, core: Core): void {
   }
 }
 
-/** Everything is mended, and everybody is started again. */
+/** Heals the network and the disks, and restarts every process. */
 export function healAll(parts: FaultParts): void {
   const { network, masters, agents, frameworks, trace } = parts;
   trace.line("faults", "all is healed");

@@ -1,11 +1,11 @@
-// What clients of a cluster asked and were told, in the order in which it happened, for the check of linearizability.
-// Serves one process with many simulated clients as well as clients that are processes of their own.
+// Records client calls and responses for the linearizability checker. Works for simulated clients in one process and
+// for clients in separate processes.
 import type { Answer, Operation } from "./checkers/linearizability.ts";
 
-/** One call that is under way. Whatever is called first counts; a call of which nothing is ever said is unanswered. */
+/** A call in flight. Only the first outcome counts. A call without an outcome may or may not have taken effect. */
 export interface PendingCall<Out> {
   answered(output: Out): void;
-  /** It has certainly not happened and never will, as when a member says that it does not lead. */
+  /** The call definitely has no effect, for example because the member is not the leader. */
   refused(): void;
 }
 
@@ -14,14 +14,14 @@ export class History<In, Out> {
   readonly #slots: (Operation<In, Out> | null)[] = [];
 
   /**
-   * @param now a clock that all clients share. By default each call and answer gets the next number, which tells more
-   * than any clock where all clients are in one process.
+   * @param now a clock shared by all clients. The default is a logical counter, which is more precise than any real
+   * clock if all clients are in one process.
    */
   constructor(now: () => number = counter()) {
     this.#now = now;
   }
 
-  /** To be called before anything is sent. */
+  /** Call this before sending the request. */
   call(client: string, key: string, input: In): PendingCall<Out> {
     const slot = this.#slots.length;
     const asked: Operation<In, Out> = { client, key, input, callAt: this.#now(), answer: null };
@@ -41,7 +41,7 @@ export class History<In, Out> {
     };
   }
 
-  /** All but refused ones, in the order of the calls. Those that are under way count as unanswered. */
+  /** Returns all calls except rejected ones, in call order. Calls in flight have no response. */
   operations(): readonly Operation<In, Out>[] {
     return this.#slots.filter((slot) => slot !== null);
   }

@@ -1,4 +1,4 @@
-// `npm run sim`: runs seeds one after the other until one fails, and says how to run that one again.
+// `npm run sim`: runs consecutive seeds until one fails, and prints how to reproduce the failure.
 import { parseArgs } from "node:util";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./bench.ts";
 import type { CheckFailure } from "./checkers/check.ts";
@@ -10,16 +10,16 @@ import { ServicesWorld } from "./services-world/world.ts";
 import { type Printer, type RunResult, World } from "./world.ts";
 
 const HELP = `Usage: npm run sim -- [options]
-  --seed S      seed of the first run: any text; runs of one seed are equal (default: drawn and printed)
-  --ticks N     ticks of ${TICK_MS} ms of virtual time with faults, before all is healed (default: drawn by the seed)
-  --runs N      successive seeds, S, S+1 … (default: 1)
-  --world W     cluster: whole clusters; raft: members alone with clients of registers; services: a cluster on which
-                the services deploy (default: cluster)
+  --seed S      seed of the first run, any text; the same seed gives the same run (default: random)
+  --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
+  --runs N      number of consecutive seeds: S, S+1, … (default: 1)
+  --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
+                that runs the services framework (default: cluster)
   --verbose     print every line of the trace
-  --bench       the fixed run by which speed is measured (default: ${BENCH_TICKS} ticks, one hour)
-  --idle        with --bench: next to no work
-  --calm        with --bench: without faults
-  --help        this`;
+  --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
+  --idle        with --bench: almost no load
+  --calm        with --bench: no faults
+  --help        show this help`;
 
 interface Arguments {
   readonly seed: bigint | string;
@@ -143,8 +143,8 @@ function report(seed: string, world: AnyWorld, result: RunResult, failure: Check
   console.log(`  checker ${failure.checker}, tick ${result.tick}, trace ${result.hash}`);
   for (const [name, value] of Object.entries(failure.facts)) console.log(`  ${name}: ${factText(value)}`);
   console.log(`Parameters:\n${banner(options)}`);
-  console.log(`Happened: ${textOf(result.counts)}`);
-  console.log(`Run it again: npm run sim --${flagOf(world)} --seed ${seed} --ticks ${options.ticks}`);
+  console.log(`Counts: ${textOf(result.counts)}`);
+  console.log(`Reproduce with: npm run sim --${flagOf(world)} --seed ${seed} --ticks ${options.ticks}`);
   return 1;
 }
 
@@ -161,7 +161,7 @@ function summarize(totals: Totals): void {
   );
 }
 
-/** Of this thread's own processor time: what other programs take of the core meanwhile is not the simulator's. */
+/** Uses this thread's CPU time, so that other load on the host does not affect the result. */
 function speed(virtualMs: number, sinceCpuMs: number): string {
   return `${Math.round(virtualMs / Math.max(1, cpuMs() - sinceCpuMs))} times real time`;
 }

@@ -1,9 +1,9 @@
-// Calls that make no sense: what a broken or hostile client may send. None of them may change anything or stop a master.
+// Invalid calls, as a buggy or malicious client might send. None may change the state or crash a master.
 import type { Offer, SchedulerCall } from "../src/contract/types.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { below, pick, uuidFrom } from "../src/kernel/random.ts";
 
-/** A call to be sent in the framework's name, or bytes that are no call at all. */
+/** Returns a call to send for the framework, or random bytes. */
 export function nonsense(random: Random, offer: Offer): SchedulerCall | Uint8Array {
   return pick(random, makers)(random, offer);
 }

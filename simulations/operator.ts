@@ -1,5 +1,5 @@
-// Whoever runs the simulated cluster: hands leadership over, and replaces members by new machines as the manual says,
-// step by step, through crashes and changes of leader.
+// An operator that transfers leadership and replaces members by the documented procedure, despite crashes and leader
+// changes.
 import type { MemberId } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
@@ -10,7 +10,7 @@ import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 
-/** Between two looks at a replacement. */
+/** Polling interval during a replacement. */
 const LOOK_MS: Range = { low: 100, high: 1_000 };
 const RAFT_PORT = 5070;
 
@@ -24,9 +24,12 @@ export interface OperatorParts {
 interface Replacement {
   readonly machine: MasterMachine;
   step: "removing" | "adding";
-  /** A change was asked for and not answered yet. */
+  /** A membership change is in flight. */
   isAsking: boolean;
-  /** Seen without the member: it counts when this leader of this term has committed up to that index. */
+  /**
+   * When the member was first seen removed. The removal is final once this leader has committed that index in this
+   * term.
+   */
   seenWithout: { readonly leader: string; readonly term: number; readonly lastIndex: number } | null;
 }
 
@@ -39,12 +42,12 @@ export class Operator {
     this.#parts = parts;
   }
 
-  /** From the removal of a member until the machine that takes its place votes. */
+  /** True from the removal of a member until its replacement is a voter. */
   isReplacing(): boolean {
     return this.#replacement !== null;
   }
 
-  /** What is missing until the cluster is whole; null if nothing is. */
+  /** Describes the replacement in progress, or returns null. */
   whyNotDone(): string | null {
     const { machine, step } = this.#replacement ?? {};
     return machine === undefined ? null : `${machine.name} is being replaced: ${step}`;
@@ -57,7 +60,7 @@ export class Operator {
     void this.#leader()?.transferLeadership(to as MemberId | null);
   }
 
-  /** Begins, if every member is whole and there is nothing else under way. */
+  /** Starts a replacement if all members are intact and no other replacement is in progress. */
   replaceOne(): void {
     const { masters, random } = this.#parts;
     const isWhole = masters.every(({ damage }) => damage === "none");
@@ -126,7 +129,7 @@ export class Operator {
     const done = (): void => {
       replacement.isAsking = false;
     };
-    // A leader that has died never answers.
+    // A dead leader never responds.
     loop.schedule(ANSWER_MS_MAX * 1_000, this.#life, done);
     void leader.changeMembers(change).then((outcome) => {
       done();
@@ -135,7 +138,7 @@ export class Operator {
     });
   }
 
-  /** One that believes to lead: with a cut in the network there may be several. */
+  /** Picks a master that considers itself leader. During a partition there may be several. */
   #leader(): Master | null {
     const { masters, random } = this.#parts;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);

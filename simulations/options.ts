@@ -1,5 +1,5 @@
-// From one seed to the parameters of a run, by swarm testing: each run has some kinds of fault and not others, at rates
-// of its own, so that over many seeds faults meet in combinations that an average of all of them would never show.
+// Derives a run's parameters from its seed, by swarm testing. Each run enables a random subset of the faults, at random
+// rates, which covers combinations that a uniform mix would rarely produce.
 import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../src/kernel/random.ts";
 import type { LogLimits } from "../src/log/index.ts";
@@ -8,11 +8,11 @@ import type { DiskFaults, Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { Settings } from "../src/state/commands.ts";
 import { type Policy, policyOf } from "../src/state/policy.ts";
 
-/** Virtual time of one tick. Milliseconds. */
+/** Virtual time per tick. */
 export const TICK_MS = 10;
-/** Ticks in which a healed cluster has to come to rest: five minutes. */
+/** A healed cluster must converge within five minutes. */
 const CONVERGENCE_TICKS_MAX = 30_000;
-/** Ticks of faults of which a seed draws one when nobody says: 5 s to a minute. */
+/** Default lengths of the fault phase, from 5 s to a minute. The seed picks one. */
 const TICKS_DRAWN = [500, 1_000, 1_000, 2_000, 3_000, 6_000];
 
 export const FAULT_KINDS = [
@@ -52,14 +52,14 @@ export const FAULT_KINDS = [
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 export interface Workload {
-  /** Each framework launches no more. */
+  /** Maximum number of tasks that a framework launches. */
   readonly tasksPerFramework: number;
   readonly tasksPerAccept: number;
   readonly runMs: Range;
-  /** Of a framework between an offer and its answer. */
+  /** A framework's delay before it responds to an offer. */
   readonly thinkMs: Range;
   readonly acknowledgeMs: Range;
-  /** 0 to 1 each, of tasks or calls. */
+  /** This and the following fields are probabilities per task or call. */
   readonly failing: number;
   readonly killed: number;
   readonly stubborn: number;
@@ -70,23 +70,23 @@ export interface Workload {
   readonly badCalls: number;
   readonly teardowns: number;
   readonly operations: number;
-  /** Of the ACCEPTs with tasks: those that launch them as a group. */
+  /** Fraction of ACCEPTs that launch their tasks as a task group. */
   readonly groups: number;
   readonly failoverTimeoutS: number;
-  /** From one launch of a framework to the next, in which it wants no offers; 0 for one that takes what it is offered. */
+  /** How long a framework suppresses offers after a launch; 0 never suppresses. */
   readonly paceMs: Range;
 }
 
 /**
- * What starves others under Mesos' offers: to hold them without an answer, to decide slowly, to decline them all at once
- * without a filter, to take a crumb of each.
+ * Behaviors that starve other frameworks under Mesos' offers: holding offers, deciding slowly, declining immediately
+ * without a filter, and using a small part of each offer.
  */
 export type Habit = "usual" | "hoards" | "is-slow" | "churns" | "nibbles";
 
 export interface SimOptions {
   readonly seed: string;
   readonly ticks: number;
-  /** Ticks in which the healed cluster has to come to rest. */
+  /** Ticks within which the healed cluster must converge. */
   readonly convergenceTicks: number;
   readonly masters: number;
   readonly agents: number;
@@ -96,38 +96,38 @@ export interface SimOptions {
   readonly workload: Workload;
   readonly latencyUs: Range;
   readonly giveUpMs: Range;
-  /** Parts in a million. */
+  /** Parts per million. */
   readonly clockDriftPpmMax: number;
   readonly clockOffsetMsMax: number;
   readonly disk: DiskFaults;
-  /** Before the cluster is founded, too. */
+  /** Also inject faults during bootstrap. */
   readonly faultsFromTheStart: boolean;
-  /** Mean time between two faults of a kind; kinds that are left out do not happen. Milliseconds. */
+  /** Mean interval by kind of fault. Omitted kinds are never injected. */
   readonly faultEveryMs: Readonly<Partial<Record<FaultKind, number>>>;
   readonly downMs: Range;
   readonly cutMs: Range;
   readonly settings: Settings;
   readonly policy: Policy;
-  /** What frameworks do with offers, in turn. */
+  /** Assigned to the frameworks round-robin. */
   readonly habits: readonly Habit[];
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
-  /** Bounds of each master's archive of its log: bytes and milliseconds; null for none. */
+  /** Size and age limits of each master's log archive. Null disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number } | null;
   readonly snapshotIntervalEntries: number;
-  /** Mean time between two reservations or volumes made or undone by an operator; null for none. Milliseconds. */
+  /** Mean interval between an operator's reservation and volume operations. Null disables them. */
   readonly operationsEveryMs: number | null;
-  /** Mean time between two changes of weights; null for none. Milliseconds. */
+  /** Mean interval between weight updates. Null disables them. */
   readonly weightsEveryMs: number | null;
-  /** Mean time between two orders about agents: deactivate, drain, reactivate; null for none. Milliseconds. */
+  /** Mean interval between operator actions on agents (deactivate, drain, reactivate). Null disables them. */
   readonly dutyEveryMs: number | null;
-  /** Somebody counts in a store of the cluster. */
+  /** Run the client that increments a counter in the key-value store. */
   readonly storeIsUsed: boolean;
-  /** The history of launches and reads is kept and checked for linearizability. */
+  /** Record launches and reads and check them for linearizability. */
   readonly readsAreChecked: boolean;
 }
 
-/** @param ticks of faults; null for as many as the seed draws */
+/** @param ticks length of the fault phase; null derives it from the seed */
 export function swarmOptions(seed: string, ticks: number | null): SimOptions {
   const random = seededRandom(`options ${seed}`);
   const drawnTicks = pick(random, TICKS_DRAWN);
@@ -270,11 +270,11 @@ function swarmRaft(random: Random): Partial<RaftTuning> {
     trailingEntriesMax: pick(random, [0, 10, 10_000]),
     snapshotChunkBytes: pick(random, [16_384, 1_048_576]),
   };
-  // Where hardly anything is kept for those that lag, snapshots have to be sent.
+  // Retain almost nothing for lagging followers, to force snapshot transfers.
   return tuning.trailingEntriesMax === 0 ? { ...tuning, laggardBytesMax: 0 } : tuning;
 }
 
-/** Small segments, so that a short run has many of them; still smaller ones where they are archived. */
+/** Uses small segments so that a short run has many, and smaller ones still if they are archived. */
 function swarmLogs(random: Random, archives: Random): Pick<SimOptions, "log" | "archive"> {
   const segmentBytesMax = pick(random, [262_144, 1_048_576, 67_108_864]);
   const log = {
@@ -300,7 +300,7 @@ function swarmArchive(random: Random): SimOptions["archive"] {
   };
 }
 
-/** Every parameter, one a line: what a failing run is reported with. */
+/** Formats the parameters, one per line, for a failure report. */
 export function banner(options: object): string {
   const lines = Object.entries(options).map(([name, value]) => `  ${name} = ${JSON.stringify(value)}`);
   return lines.join("\n");

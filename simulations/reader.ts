@@ -1,5 +1,5 @@
-// Clients that read the cluster's state by way of any master that believes to lead, as operators' calls do, and keep what
-// they saw for the check of linearizability: launches are writes, lists of a framework's tasks are reads.
+// Clients that read the cluster state through any master that considers itself leader, as the operator API does. Their
+// history is checked for linearizability: launches are writes, and lists of a framework's tasks are reads.
 import type { FrameworkId } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { between, pick } from "../src/kernel/random.ts";
@@ -15,9 +15,9 @@ import type { TaskLedger } from "./checkers/task-ledger.ts";
 import { History, type PendingCall } from "./history.ts";
 
 const check: Check = checkOf("linearizability");
-/** Between two reads. */
+/** Delay between reads. */
 const READ_MS: Range = { low: 10, high: 500 };
-/** Reads kept: what grows with them is the time that the check takes. */
+/** Bounds the running time of the check. */
 const READS_MAX = 400;
 const SEARCH_STEPS_MAX = 200_000;
 
@@ -34,7 +34,7 @@ export class Reader {
   readonly #parts: ReaderParts;
   readonly #history = new History<FlagsInput, Seen>();
   readonly #life: Life = { name: "reader", alive: true };
-  /** The first call with which a task was launched. */
+  /** The first launch call of each task. */
   readonly #launches = new Map<string, PendingCall<Seen>>();
   #reads = 0;
 
@@ -50,7 +50,7 @@ export class Reader {
     });
   }
 
-  /** A framework is about to ask for a launch. */
+  /** Records that a framework is about to send a launch. */
   launches(frameworkId: string, taskIds: readonly string[]): void {
     for (const taskId of taskIds) {
       if (this.#launches.has(taskId)) continue;
@@ -59,7 +59,7 @@ export class Reader {
     }
   }
 
-  /** The cluster has answered that it is done. */
+  /** Records that the launch was acknowledged. */
   launched(taskIds: readonly string[]): void {
     for (const taskId of taskIds) this.#launches.get(taskId)?.answered(null);
   }
@@ -71,7 +71,7 @@ export class Reader {
       return input.kind !== "set" || ledger.of(key, input.flag).launchedAt !== null;
     });
     const verdict = checkLinearizable(flagsModel, operations, SEARCH_STEPS_MAX);
-    check(verdict.ok !== false, "no order of the calls explains what clients were told", () => ({
+    check(verdict.ok !== false, "the client history is not linearizable", () => ({
       witness: verdict.ok === false ? verdict.witness : null,
     }));
   }

@@ -1,6 +1,6 @@
-// An operator who reserves disk and CPUs on agents, makes volumes of it and undoes both, by way of any master that believes
-// to lead, and keeps what was answered for the check at the end: what was answered as done is there exactly once, and what
-// was undone is there no more, unless nobody knows what became of the last call.
+// An operator that reserves and unreserves disk and CPUs and creates and destroys volumes, through any master that
+// considers itself leader. The final check verifies that each acknowledged operation took effect exactly once, allowing
+// for a last call with an unknown outcome.
 
 import type { ConversionType, Resources } from "../src/allocator/index.ts";
 import { conversionOf } from "../src/api/convert/operations.ts";
@@ -18,9 +18,9 @@ import { type Check, checkOf } from "./checkers/check.ts";
 import { STATIC_DISK } from "./hardware.ts";
 
 const check: Check = checkOf("operations");
-/** Those that frameworks are in, and one above. */
+/** The frameworks' roles and one parent role. */
 const ROLES = ["eng/ads", "batch", "eng"];
-/** Reservations and volumes of one agent at a time. */
+/** Maximum number of concurrent reservations and volumes per agent. */
 const ITEMS_PER_AGENT_MAX = 4;
 
 export interface ReserverParts {
@@ -28,21 +28,21 @@ export interface ReserverParts {
   readonly random: Random;
   readonly trace: Trace;
   readonly masters: readonly MasterMachine[];
-  /** Mean time between two calls. Milliseconds. */
+  /** Mean interval between calls. */
   readonly everyMs: number;
 }
 
 type Step = "none" | "reserved" | "volume";
 
-/** A piece of an agent's resources that is like no other. */
+/** A uniquely labeled part of an agent's resources. */
 interface Item {
   readonly label: string;
   readonly agentId: AgentId;
   readonly role: string;
   readonly name: "cpus" | "disk";
-  /** Made of what is reserved statically: it begins and ends there, and has no reservation of its own. */
+  /** Taken from the static reservation, so it is never reserved or unreserved. */
   readonly isStatic: boolean;
-  /** One if all answers are known. */
+  /** The states that the item may be in. Exactly one if all outcomes are known. */
   possible: readonly Step[];
   isAsking: boolean;
 }
@@ -59,7 +59,7 @@ export class Reserver {
     this.#parts = parts;
   }
 
-  /** Operations that were answered as done. */
+  /** Number of acknowledged operations. */
   done = 0;
 
   start(): void {
@@ -74,7 +74,7 @@ export class Reserver {
     this.#life.alive = false;
   }
 
-  /** @param state of a cluster at rest. What was on an agent that is forgotten is forgotten with it. */
+  /** Skips agents that have been removed. @param state the state after convergence */
   check(state: ClusterState): void {
     for (const item of this.#items) {
       const agent = state.agents.get(item.agentId);
@@ -83,11 +83,11 @@ export class Reserver {
       const facts = () => ({ ...item, found });
       const isOnce =
         found.length === 0 || (found.length === 1 && found[0]?.millis === AMOUNTS[item.name] * 1_000);
-      check(isOnce, "what was reserved is there twice, or in part", facts);
+      check(isOnce, "a reservation is duplicated or partial", facts);
       const step = found[0]?.step ?? "none";
       check(
         item.possible.includes(step),
-        "what an operator has done is lost, or what he has undone is not",
+        "an acknowledged operator operation is not reflected in the state",
         facts,
       );
     }
@@ -174,7 +174,7 @@ function wireOf({ label, role, name, isStatic }: Item, isVolume: boolean): WireR
   };
 }
 
-/** What has the label, as its own reservation or as the id of a volume. */
+/** Finds the resources that have the label as a reservation label or volume id. */
 function partsOf(
   total: Resources,
   label: string,

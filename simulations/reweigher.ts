@@ -1,6 +1,5 @@
-// An operator who sets weights of roles now and then, by way of any master that believes to lead, and keeps what was
-// answered for the check at the end: the newest weight that was answered as set is there, unless another may have
-// followed it.
+// An operator that updates role weights and quotas through any master that considers itself leader. The final check
+// verifies that each role has its last acknowledged weight, or one that may have been applied later.
 import { asId, type RoleName } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { between, pick } from "../src/kernel/random.ts";
@@ -11,11 +10,11 @@ import type { ClusterState } from "../src/state/model.ts";
 import { type Check, checkOf } from "./checkers/check.ts";
 
 const check: Check = checkOf("weights");
-/** Those that frameworks are in, one above and some that nobody is in. */
+/** The frameworks' roles, one parent role and some unused roles. */
 const ROLES = ["eng/ads", "batch", "eng", "eng/web", "ops/night"];
-/** Thousandths. */
+/** In thousandths. */
 const WEIGHTS = [500, 1_000, 1_000, 2_500, 9_000];
-/** Thousandths; mostly none, so that work goes on. */
+/** CPU limits in thousandths. Often empty, so that tasks keep launching. */
 const LIMITS: readonly (readonly number[])[] = [[], [], [2_000], [6_000]];
 
 export interface ReweigherParts {
@@ -23,7 +22,7 @@ export interface ReweigherParts {
   readonly random: Random;
   readonly trace: Trace;
   readonly masters: readonly MasterMachine[];
-  /** Mean time between two calls. Milliseconds. */
+  /** Mean interval between calls. */
   readonly everyMs: number;
 }
 
@@ -31,7 +30,7 @@ interface Asked {
   readonly role: RoleName;
   readonly weightMillis: number;
   readonly at: number;
-  /** When it was answered as done; null if it was refused or nobody knows. */
+  /** When it was acknowledged; null if it was rejected or the outcome is unknown. */
   doneAt: number | null;
   isRefused: boolean;
 }
@@ -58,7 +57,7 @@ export class Reweigher {
     this.#life.alive = false;
   }
 
-  /** @param state of a cluster at rest */
+  /** @param state the state after convergence */
   check(state: ClusterState): void {
     for (const role of ROLES.map((name) => asId<RoleName>(name))) {
       const asked = this.#asked.filter((one) => one.role === role && !one.isRefused);
@@ -67,7 +66,7 @@ export class Reweigher {
       const weightMillis = state.weights.get(role);
       const isUnset = weightMillis === undefined && newest < 0;
       const isPossible = possible.some((one) => one.weightMillis === weightMillis);
-      check(isUnset || isPossible, "a weight is not what it was set to", () => ({
+      check(isUnset || isPossible, "a role's weight differs from the last update", () => ({
         role,
         weightMillis,
         asked,
@@ -75,7 +74,7 @@ export class Reweigher {
     }
   }
 
-  /** Of cpus, now and then one too many; those that do not fit into one another are refused. */
+  /** Sets or removes a role's CPU limit. The master rejects limits that conflict within the role hierarchy. */
   #limit(): void {
     const { random, trace, masters } = this.#parts;
     const role = asId<RoleName>(pick(random, ROLES));

@@ -1,4 +1,4 @@
-// Seeds that have failed once come right for ever. New ones are tried by `npm run sim:soak`.
+// Regression tests for seeds that once failed. `npm run sim:soak` searches for new ones.
 import { describe, expect, test } from "vitest";
 import { type Report, runSeed } from "./soak/run.ts";
 import { keptSeeds } from "./soak/seed-files.ts";
@@ -7,8 +7,8 @@ function explain({ seed, ticks, failure }: Report): string {
   return `${failure?.checker}: ${failure?.message}\nnpm run sim -- --seed ${seed} --ticks ${ticks}`;
 }
 
-describe("seeds that have failed once", () => {
-  test("there are some", () => {
+describe("regression seeds", () => {
+  test("are present", () => {
     expect(keptSeeds().length).toBeGreaterThan(0);
   });
 

@@ -1,5 +1,5 @@
-// A framework in a simulated world: a careful client of the scheduler API with a store that survives its crashes, and on
-// purpose now and then a careless one: calls that are late, repeated, or make no sense.
+// A simulated framework: a correct client of the scheduler API whose database survives crashes. It also deliberately
+// sends some late, duplicate and invalid calls.
 import { pack, unpack } from "msgpackr";
 import type {
   FrameworkInfo,
@@ -25,16 +25,16 @@ export interface FrameworkTask {
   readonly id: string;
   readonly agentId: string;
   isOver: boolean;
-  /** Its ACCEPT was sent twice: that offers are invalid says nothing of it. */
+  /** Its ACCEPT was sent twice, so an invalid-offers error says nothing about the task. */
   isRepeated: boolean;
   killWanted: boolean;
 }
 
-/** What a framework keeps in its own database. */
+/** The framework's own database. */
 export interface FrameworkStore {
   readonly name: string;
   id: string | null;
-  /** How many lives as a framework it has had: after a teardown or a removal it begins anew. */
+  /** Incremented when it registers as a new framework after a teardown or removal. */
   generation: number;
   launched: number;
   tasks: Map<string, FrameworkTask>;
@@ -42,13 +42,13 @@ export interface FrameworkStore {
 }
 
 export interface FrameworkObserver {
-  /** Before the call leaves. */
+  /** Called before the call is sent. */
   asksKill(frameworkId: string, taskId: string): void;
   tearsDown(frameworkId: string): void;
   repeats(frameworkId: string, taskIds: readonly string[]): void;
-  /** Before the call leaves. */
+  /** Called before the call is sent. */
   launches(frameworkId: string, taskIds: readonly string[]): void;
-  /** The cluster answered 202 to a launch. */
+  /** Called on a 202 response to a launch. */
   launchAccepted(frameworkId: string, taskIds: readonly string[]): void;
   answered(call: string, status: number, body: string): void;
   status(frameworkId: string, status: TaskStatus, knowsPartitions: boolean): void;
@@ -59,7 +59,7 @@ export interface FrameworkParts {
   readonly clock: Clock;
   readonly network: Network;
   readonly random: Random;
-  /** Addresses of the masters' frameworks' side, by member. */
+  /** The scheduler API address of each master. */
   readonly masters: ReadonlyMap<string, string>;
   readonly workload: Workload;
   readonly habit: Habit;
@@ -71,19 +71,19 @@ export interface FrameworkParts {
 
 const ANSWER_MS_MAX = 10_000;
 const RECONNECT_MS: Range = { low: 50, high: 1_500 };
-/** Declined offers are gathered for so long. */
+/** Declines are batched for this long. */
 const DECLINE_MS: Range = { low: 0, high: 50 };
-/** Between an offer and its answer, where that is not as usual. */
+/** Overrides of the delay before responding to an offer. */
 const THINK_MS: { readonly [Kind in Habit]?: Range } = {
   hoards: { low: 20_000, high: 60_000 },
   "is-slow": { low: 1_000, high: 10_000 },
   churns: { low: 0, high: 5 },
 };
-/** What a group's executor takes of an offer. */
+/** The resources of a task group's executor. */
 const POD_NEEDS = { cpus: 0.01, mem: 32 };
 const NO_NEEDS: typeof POD_NEEDS = { cpus: 0, mem: 0 };
 const RECONCILE_EVERY_MS = 30_000;
-/** Calls kept to be sent late. */
+/** Maximum number of calls saved for late delivery. */
 const OLD_CALLS_MAX = 20;
 
 interface Open {
@@ -95,18 +95,18 @@ interface Open {
   >;
 }
 
-/** One life of a framework's process. */
+/** One incarnation of a framework's scheduler process. */
 export class SimFramework {
-  /** Launches no more, wants no more offers. */
+  /** Stops launching and suppresses offers. */
   isDraining = false;
   readonly #parts: FrameworkParts;
   #open: Open | null = null;
   #calls = 0;
   #declined: Offer[] = [];
-  /** It has launched and wants no offers for a while. */
+  /** Offers are suppressed for a while after a launch. */
   #isPausing = false;
   #nextMaster = 0;
-  /** Calls of former streams, to be sent late. */
+  /** Calls from earlier streams, to be sent late. */
   readonly #old: CallFrame[] = [];
 
   constructor(parts: FrameworkParts) {
@@ -192,7 +192,7 @@ export class SimFramework {
     };
   }
 
-  /** The cluster knows it no more: what it had is gone. */
+  /** The framework was removed, so it forgets its id and tasks. */
   #startAnew(): void {
     const { store } = this.#parts;
     store.id = null;
@@ -228,7 +228,7 @@ export class SimFramework {
         if (event.update !== undefined) this.#updated(event.update.status);
         return;
       case "ERROR":
-        // Another subscription has taken over, or this one is refused because the framework was removed.
+        // Another subscription took over, or this one was rejected because the framework was removed.
         this.#lost();
         return;
       default:
@@ -279,7 +279,7 @@ export class SimFramework {
     else this.#accept(offer, habit === "nibbles" ? 1 : Math.min(left, workload.tasksPerAccept));
   }
 
-  /** What is declined within a moment goes into one call. */
+  /** Batches declines into one call. */
   #decline(offer: Offer): void {
     this.#declined.push(offer);
     if (this.#declined.length > 1) return;
@@ -355,7 +355,7 @@ export class SimFramework {
     if (status === 202) this.#parts.observer.launchAccepted(frameworkId, ids);
   }
 
-  /** The intent is in the store before the call leaves. */
+  /** Records the tasks in the database before the call is sent. */
   #tasksFor(offer: Offer, most: number, besides: typeof POD_NEEDS) {
     const { store, random, workload } = this.#parts;
     const agentId = offer.agent_id.value;
@@ -451,7 +451,7 @@ export class SimFramework {
     if (chance(random, workload.lateCalls) && this.#old.length < OLD_CALLS_MAX) this.#old.push(frame);
   }
 
-  /** What was said on a former stream must not count any more. */
+  /** The master must reject calls that carry an earlier stream id. */
   #sendOld(open: Open): void {
     for (const frame of this.#old.splice(0)) if (frame[1] !== null) open.connection.send(pack(frame));
   }
@@ -469,7 +469,7 @@ export class SimFramework {
   }
 }
 
-/** Whether the framework may forget the task. Answers of reconciliation count: what nobody knows is over. */
+/** Whether the framework may forget the task. This includes tasks that reconciliation reports as unknown. */
 function endsTask({ state, uuid, reason, unreachable_time }: TaskStatus, isRepeated: boolean): boolean {
   if (unreachable_time !== undefined) return false;
   if (reason === "REASON_RECONCILIATION")

@@ -1,4 +1,4 @@
-// What a run has come to: the first thing that was wrong ends it, and so does whoever interrupts it.
+// The outcome of a run. The first failure or an interrupt stops the run.
 
 import type { EventLoop } from "../src/simulation/virtual/event-loop.ts";
 import type { CheckFailure } from "./checkers/check.ts";
@@ -6,7 +6,7 @@ import { threw } from "./checkers/masters-stay-up.ts";
 
 export class Verdict {
   readonly #loop: EventLoop;
-  /** Null while nothing is wrong. */
+  /** Null until a check fails. */
   failure: CheckFailure | null = null;
   interrupted = false;
 
@@ -14,7 +14,7 @@ export class Verdict {
     this.#loop = loop;
   }
 
-  /** What the action throws is a failure. */
+  /** Records an exception from the action as a failure. */
   guard(action: () => void): void {
     try {
       action();

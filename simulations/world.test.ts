@@ -1,5 +1,5 @@
-// Runs of whole clusters: the same seed is the same run, seeds new and old come right, and each checker fails when what
-// it watches over is broken on purpose.
+// Tests of the cluster world: fixed seeds pass, runs are deterministic, and each checker detects a deliberately
+// injected bug.
 import { describe, expect, test, vi } from "vitest";
 import { asId, asMillis, type RoleName } from "../src/kernel/ids.ts";
 import { ClusterClock } from "../src/master/cluster-clock.ts";
@@ -7,7 +7,7 @@ import type { CheckFailure } from "./checkers/check.ts";
 import { banner, type SimOptions, swarmOptions } from "./options.ts";
 import { type RunResult, World } from "./world.ts";
 
-/** The same in every run of the tests; those that have failed once are in simulations/seeds. */
+/** Regression seeds are separate, in simulations/seeds. */
 const FIXED_SEEDS = ["2", "3", "128", "1030"];
 const TICKS = 800;
 
@@ -23,7 +23,7 @@ function explain(seed: string, { failure, tick }: RunResult): string {
 }
 
 describe("seeds", () => {
-  test.each(FIXED_SEEDS)("seed %s comes right", async (seed) => {
+  test.each(FIXED_SEEDS)("seed %s passes", async (seed) => {
     const result = await run(seed);
     expect(result.failure, explain(seed, result)).toBeNull();
     expect(result.counts.committed).toBeGreaterThan(0);
@@ -32,7 +32,7 @@ describe("seeds", () => {
 });
 
 describe("determinism", () => {
-  test.each(["5"])("two runs of seed %s are the same to the last event", async (seed) => {
+  test.each(["5"])("two runs of seed %s are identical", async (seed) => {
     const one = await run(seed);
     const two = await run(seed);
     expect(two).toEqual(one);
@@ -45,7 +45,7 @@ describe("determinism", () => {
   });
 });
 
-/** A cluster in good health, but for what the test does to it. */
+/** A cluster without faults, except those that the test adds. */
 function calm(seed: string, change: Partial<SimOptions> = {}): World {
   const options = swarmOptions(seed, TICKS);
   return new World({
@@ -75,7 +75,7 @@ function calm(seed: string, change: Partial<SimOptions> = {}): World {
   });
 }
 
-test("masters that are busy for seconds at a time keep their leader", async () => {
+test("the leader is stable while the masters' state machine threads block for seconds", async () => {
   const world = calm("busy");
   const terms = new Set<number>();
   const work = (): void => {
@@ -91,7 +91,7 @@ test("masters that are busy for seconds at a time keep their leader", async () =
   expect(terms.size).toBe(1);
 });
 
-test("wall clocks that are set hours and days wrong, and right again, move nothing", async () => {
+test("wall clock jumps of hours or days cause no failure", async () => {
   const { failure, counts } = await calm("clocks", {
     faultEveryMs: { "clock-stepped": 100, "master-killed": 2_000 },
   }).run();
@@ -100,9 +100,9 @@ test("wall clocks that are set hours and days wrong, and right again, move nothi
 });
 
 /**
- * The failure of the first of ten seeds that finds it: what is broken need not show in every run.
- * @param passedOver a checker that may see what follows from it first
- * @param first the seed to begin with, where few find it
+ * Returns the first failure among ten seeds, since a bug need not show in every run.
+ * @param ignoredChecker a checker that may notice a side effect of the bug first
+ * @param first the seed to start with, if few seeds expose the bug
  */
 async function firstFailure(
   make: (seed: string) => World,
@@ -117,7 +117,7 @@ async function firstFailure(
 }
 
 describe("agents", () => {
-  test("that are started with slips in their flags lose no task", async () => {
+  test("lose no task when restarted with wrong flags", async () => {
     const world = calm("slips", {
       faultEveryMs: { "agent-misconfigured": 500 },
       downMs: { low: 100, high: 1_000 },
@@ -128,7 +128,7 @@ describe("agents", () => {
   });
 });
 
-test("groups of tasks run whole or not at all while agents and masters are killed", async () => {
+test("task groups launch atomically while agents and masters are killed", async () => {
   const { workload } = calm("groups").options;
   const world = calm("groups", {
     workload: { ...workload, groups: 1, tasksPerAccept: 4, killed: 0.1, failing: 0.1, declined: 0 },
@@ -145,17 +145,17 @@ function at(world: World, ticks: number, action: () => void): World {
   return world;
 }
 
-/** Kinds of Raft's messages on the wire (src/raft/peers/codec.ts). */
+/** Wire types of Raft messages (see the Raft message codec). */
 const VOTE_REPLY = 19;
 const APPEND = 20;
 
-describe("the checkers fail when", () => {
-  test("nothing is broken, they do not", async () => {
+describe("the checkers", () => {
+  test("pass when nothing is broken", async () => {
     const { failure } = await calm("calm").run();
     expect(failure).toBeNull();
   });
 
-  test("disks lie about syncs and lose power", async () => {
+  test("detect disks that ignore syncs and lose power", async () => {
     const failure = await firstFailure((seed) => {
       const world = calm(seed, {
         faultEveryMs: { "master-power-lost": 2_000 },
@@ -164,12 +164,12 @@ describe("the checkers fail when", () => {
       });
       for (const { disk } of world.masters) disk.liesAboutSyncs = true;
       return world;
-      // Members that know that they have lost their logs go no further without a majority of others.
+      // Members that know they lost their logs wait for a majority of the others, so the run may only fail to converge.
     }, "convergence");
     expect(["committed-log", "one-leader", "masters-stay-up"]).toContain(failure?.checker);
   });
 
-  test("the cluster's clock follows the wall clock", async () => {
+  test("detect a cluster clock that follows the wall clock", async () => {
     const failure = await firstFailure((seed) => {
       const world = calm(seed, { faultEveryMs: { "clock-stepped": 100 } });
       let last = 1e12;
@@ -184,7 +184,7 @@ describe("the checkers fail when", () => {
     expect(failure?.checker).toBe("cluster-clock");
   });
 
-  test("votes that were refused are counted", async () => {
+  test("detect rejected votes that are counted", async () => {
     const failure = await firstFailure((seed) => {
       const world = calm(seed, {
         masters: 5,
@@ -202,7 +202,7 @@ describe("the checkers fail when", () => {
     expect(["committed-log", "one-leader", "masters-stay-up", "one-vote-a-term"]).toContain(failure?.checker);
   });
 
-  test("a follower is sent other events than the leader has", async () => {
+  test("detect a follower that receives different events than the leader has", async () => {
     const failure = await firstFailure((seed) => {
       const world = calm(seed);
       world.network.tamper = (from, to, frame) => {
@@ -215,13 +215,13 @@ describe("the checkers fail when", () => {
     expect(["committed-log", "log-matching", "same-state", "masters-stay-up"]).toContain(failure?.checker);
   });
 
-  test("leaders answer reads without asking whether they still lead", async () => {
+  test("detect leaders that serve reads without confirming leadership", async () => {
     const make = (seed: string): World => {
       const world = calm(seed, {
         ticks: 2_000,
         faultEveryMs: { "master-isolated": 2_000 },
         cutMs: { low: 2_000, high: 4_000 },
-        // Far apart, so that an old leader and a new one often lead side by side for a while.
+        // A wide range, so that an old and a new leader often overlap.
         raft: { tickMs: 10, heartbeatMs: 50, electionMinMs: 200, electionMaxMs: 2_000 },
         workload: { ...calm(seed).options.workload, tasksPerFramework: 200, paceMs: { low: 50, high: 200 } },
       });
@@ -234,7 +234,7 @@ describe("the checkers fail when", () => {
     expect((await firstFailure(make, null, 7))?.checker).toBe("linearizability");
   }, 180_000);
 
-  test("weights are answered as set and are not", async () => {
+  test("detect weight updates that are acknowledged but not applied", async () => {
     const world = calm("weights", { weightsEveryMs: 200 });
     const forget = (): void => {
       for (const { master } of world.masters) {
@@ -248,7 +248,7 @@ describe("the checkers fail when", () => {
     expect(failure?.checker).toBe("weights");
   });
 
-  test("an agent is offered that operators keep out", async () => {
+  test("detect an offer for a deactivated agent", async () => {
     const world = calm("duty", { dutyEveryMs: 200 });
     const flip = (): void => {
       for (const { master } of world.masters) {
@@ -260,7 +260,7 @@ describe("the checkers fail when", () => {
     expect(["kept-out", "nothing-twice", "same-state"]).toContain(failure?.checker);
   });
 
-  test("masters offer as if no role had a limit", async () => {
+  test("detect offers that ignore quota limits", async () => {
     const { workload } = calm("limits").options;
     const world = calm("limits", { workload: { ...workload, tasksPerFramework: 500, declined: 0 } });
     at(world, 250, () => {
@@ -276,7 +276,7 @@ describe("the checkers fail when", () => {
     expect(failure?.checker).toBe("quota-limits");
   });
 
-  test("what an operator reserves is answered as done and is not", async () => {
+  test("detect operator reservations that are acknowledged but not applied", async () => {
     const world = calm("reservations", { operationsEveryMs: 100 });
     const forget = (): void => {
       for (const { master } of world.masters) {
@@ -290,7 +290,7 @@ describe("the checkers fail when", () => {
     expect(failure?.checker).toBe("operations");
   });
 
-  test("what a framework was told to be reserved is lost", async () => {
+  test("detect a lost framework reservation", async () => {
     const failure = await firstFailure((seed) => {
       const { workload } = calm(seed).options;
       const world = calm(seed, { workload: { ...workload, operations: 0.8 } });
@@ -303,10 +303,10 @@ describe("the checkers fail when", () => {
         }
       });
     });
-    expect(failure?.message).toBe("what a framework has reserved is lost");
+    expect(failure?.message).toBe("a framework's reservation was lost");
   });
 
-  test("one member's state is changed behind its back", async () => {
+  test("detect a member whose state is modified outside the log", async () => {
     const world = calm("state");
     at(world, 1_000, () => {
       const follower = world.masters.find(({ master }) => master?.status().role === "follower");
@@ -318,10 +318,10 @@ describe("the checkers fail when", () => {
   });
 
   test.each([
-    ["lost", "an entry of the history is missing"],
-    ["decayed", "the history is damaged"],
-    ["dropped", "the archive lacks the beginning"],
-  ])("a segment in an archive is %s", async (how, message) => {
+    ["lost", "the history has a gap"],
+    ["decayed", "the history is corrupt"],
+    ["dropped", "the archive is missing the first entries"],
+  ])("detect an archived segment that is %s", async (how, message) => {
     const { options } = calm(`archive ${how}`);
     const world = calm(`archive ${how}`, {
       workload: { ...options.workload, tasksPerFramework: 200, declined: 0 },
@@ -342,30 +342,30 @@ describe("the checkers fail when", () => {
     expect([failure?.checker, failure?.message]).toEqual(["archived-history", message]);
   });
 
-  test("a runtime loses a container", async () => {
+  test("detect a runtime that loses a container", async () => {
     const world = calm("lost");
     for (const { runtime } of world.agents) runtime.sabotage.forgets = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.checker).toBe("convergence");
   });
 
-  test("a task runs twice", async () => {
+  test("detect a task that runs twice", async () => {
     const world = calm("twice");
     for (const { runtime } of world.agents) runtime.sabotage.repeats = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.message).toBe("a task is started twice");
   });
 
-  test("a task's end is reported wrong", async () => {
+  test("detect a wrong terminal state", async () => {
     const world = calm("wrong");
     for (const { runtime } of world.agents) {
       runtime.sabotage.misreports = (waitStatus) => (waitStatus === 0 ? 256 : waitStatus);
     }
     const { failure } = await world.run();
-    expect(failure?.message).toBe("the reported end is not what happened");
+    expect(failure?.message).toBe("the reported terminal state does not match the container's outcome");
   });
 
-  test("an agent kills what nobody asked to kill", async () => {
+  test("detect an agent that kills a task without a request", async () => {
     const world = calm("killed");
     const shutDown = (): void => {
       const busy = world.agents.find(({ runtime }) => runtime.running().length > 0);
@@ -373,18 +373,18 @@ describe("the checkers fail when", () => {
       else void busy.agent?.shutdown();
     };
     const { failure } = await at(world, 200, shutDown).run();
-    expect(failure?.message).toBe("a container is killed and nobody asked for it");
+    expect(failure?.message).toBe("a container was killed without a kill request");
   });
 
-  test("a process ends although nothing was wrong with its disk", async () => {
+  test("detect a process that exits without an injected disk fault", async () => {
     const world = calm("ended");
-    // Early, while agents and frameworks arrive: every member is writing then.
+    // Early, while agents and frameworks register, because every member is writing then.
     at(world, 150, () => world.masters[0]?.disk.failNext("sync"));
     const { failure } = await world.run();
-    expect(failure?.message).toBe("a process ended by itself");
+    expect(failure?.message).toBe("a process exited unexpectedly");
   });
 
-  test("an error is thrown and nobody catches it", async () => {
+  test("detect an uncaught error", async () => {
     const world = at(calm("thrown"), 100, () => {
       throw new Error("as a bug would");
     });

@@ -1,6 +1,6 @@
-// A whole cluster in one process under virtual time, and the three phases of its life: one in which everything may go
-// wrong and nothing may be lost; one in which a core is healed and has to come right although the rest stays broken; and
-// one in which all is healed and everything has to come right.
+// The cluster world: a whole cluster in one process, in virtual time. A run has three phases. In the fault phase, only
+// safety is checked. Then a core is healed and must converge while the rest stays broken. Finally everything is healed
+// and must converge.
 import { describeEvent } from "../src/debugger/describe.ts";
 import { seededRandom } from "../src/kernel/random.ts";
 import { ENTRY_BYTES_MAX } from "../src/raft/index.ts";
@@ -48,29 +48,32 @@ export interface RunResult {
   readonly failure: CheckFailure | null;
   /** Tick at which the run ended. */
   readonly tick: number;
-  /** Of everything that happened. */
+  /** The trace hash. */
   readonly hash: string;
   readonly events: number;
   readonly interrupted: boolean;
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** A line of the trace. @param tick when */
+/** Prints one line of the trace. */
 export type Printer = (tick: number, who: string, what: string, facts: () => unknown) => void;
 
-/** More than any frame between members may have. */
+/** Upper bound on the size of a frame between members. */
 const FRAME_BYTES_MAX = 2 * ENTRY_BYTES_MAX;
 const TICK_US = TICK_MS * 1_000;
 const FOUNDING_TICKS_MAX = 3_000;
-/** How often the members' states are compared and the invariants worked out. */
+/** Interval for comparing the members' states and checking invariants. */
 const SAMPLE_TICKS = 500;
-/** Whole states are compared again when the log has grown by so much: what it costs in all stays a part of the run. */
+/** Full states are compared again only after the log has grown by this factor, which bounds the total cost. */
 const COMPARE_GROWTH = 1.2;
 const COMPARE_EVENTS_MIN = 50;
-/** Until a healed cluster is held to be fair, and for how long it is, beside the time of its optimistic offers. */
+/**
+ * The delay before fairness is checked after healing, and the length of that check beyond the optimistic offer
+ * threshold.
+ */
 const SETTLING_TICKS = 2_000;
 const FAIRNESS_MS = 60_000;
-/** How often a healed cluster is asked whether it is at rest. */
+/** Polling interval for convergence. */
 const REST_TICKS = 50;
 
 export class World {
@@ -174,7 +177,7 @@ export class World {
     return Math.floor(this.loop.now / TICK_US);
   }
 
-  /** Ends the run soon; its result says that it was interrupted. */
+  /** Stops the run soon and marks its result as interrupted. */
   interrupt(): void {
     this.#verdict.interrupt();
   }
@@ -210,10 +213,10 @@ export class World {
     this.#sample();
   }
 
-  /** A cluster is founded when all its members have met: with faults from the start that may take all of a run. */
+  /** Bootstrap needs all initial members, so with faults from the start it may take the whole run. */
   async #found(): Promise<void> {
     const whyNot = (): string | null => (this.log.highest > 0 ? null : "nothing is committed");
-    await this.#until(whyNot, FOUNDING_TICKS_MAX, "a cluster without faults is not founded");
+    await this.#until(whyNot, FOUNDING_TICKS_MAX, "the cluster failed to bootstrap without faults");
   }
 
   #sample(): void {
@@ -239,11 +242,11 @@ export class World {
     await this.#until(
       () => watch.whyNotRight(),
       coreTicks(this.options),
-      "a healed core does not come right",
+      "the healed core did not converge",
     );
   }
 
-  /** All is healed and frameworks go on as they are: nobody is starved by what others hold. */
+  /** Heals everything and checks that no framework is starved while the workload continues. */
   async #beFair(): Promise<void> {
     const { optimisticAfterMs } = this.options.policy;
     if (optimisticAfterMs === null) return;
@@ -270,10 +273,10 @@ export class World {
     for (const framework of this.frameworks) framework.drain();
     const why = (): string | null =>
       this.#operator.whyNotDone() ?? this.#drainer?.whyNotDone(this.replayed.state) ?? whyNotAtRest(this);
-    await this.#until(why, this.options.convergenceTicks, "a healed cluster does not come to rest");
+    await this.#until(why, this.options.convergenceTicks, "the healed cluster did not converge");
   }
 
-  /** Runs until nothing is missing any more. @param ticks after which it is a failure */
+  /** Runs until `whyNot` returns null. @param ticks the timeout */
   async #until(whyNot: () => string | null, ticks: number, message: string): Promise<void> {
     const limit = this.tick() + ticks;
     let why: string | null = "";
@@ -285,7 +288,7 @@ export class World {
     }
   }
 
-  /** What members say to each other. */
+  /** Inspects the Raft messages between members. */
   #watchMembers(): void {
     const wire = new RaftWire(FRAME_BYTES_MAX);
     const matching = new LogMatching();
@@ -301,7 +304,7 @@ export class World {
   #checkEnd(): void {
     for (const { name, master } of this.masters) {
       const same = master !== null && this.replayed.compare(name, master);
-      if (!same) throw new CheckFailure("same-state", "a member at rest is not where the log is", { name });
+      if (!same) throw new CheckFailure("same-state", "a member does not match the log after convergence", { name });
     }
     checkState(this.replayed.state);
     checkNoneLost(this.ledger, strandedTasks(this));

@@ -1,11 +1,11 @@
-// Every acknowledged command survives: what a client was told is done is in the log at that moment. That it stays there is
-// for committed-log.ts.
+// Checks that an acknowledged command is in the log at the time of the response. committed-log.ts checks that it stays
+// there.
 import { type Check, checkOf } from "./check.ts";
 import type { TaskLedger } from "./task-ledger.ts";
 
 const check: Check = checkOf("acknowledged");
 
-/** The cluster has answered 202 to a launch: it is in the log, one way or the other. */
+/** After a 202 response to a launch, the log must record each task as launched or rejected. */
 export function checkAccepted(ledger: TaskLedger, frameworkId: string, taskIds: readonly string[]): void {
   for (const taskId of taskIds) {
     const { launchedAt, refused } = ledger.of(frameworkId, taskId);

@@ -1,5 +1,5 @@
-// A member's log and its archive tell one history: every entry of it is the one that was committed there, none is missing
-// in between, and nothing is damaged but on a disk that the simulator let fail.
+// Checks that a member's log and archive form one history: every entry matches the committed one, there are no gaps,
+// and nothing is corrupt unless disk faults were injected.
 import type { Disk } from "../../src/kernel/ports.ts";
 import { LogDamage, type LogRecord, readLog } from "../../src/log/index.ts";
 import { ECHO } from "../../src/simulation/virtual/echo-compressor.ts";
@@ -8,24 +8,24 @@ import { type Check, checkOf } from "./check.ts";
 import type { CommittedLog } from "./committed-log.ts";
 
 const check: Check = checkOf("archived-history");
-/** Bounds of an archive that drops nothing in any run. */
+/** Archive limits that no run reaches. */
 const BYTES_ENOUGH = 1_000_000_000;
 const AGE_MS_ENOUGH = 3_600_000;
 
 export interface HistoryParts {
   readonly self: string;
-  /** As it is now; nothing writes to it meanwhile. */
+  /** Must not be written to during the check. */
   readonly disk: Disk;
   readonly directory: string;
   readonly log: CommittedLog;
   readonly archive: SimOptions["archive"];
-  /** The simulator let the member's disk fail, or lose what it held. */
+  /** Disk errors or data loss were injected on this member. */
   readonly hasFailed: boolean;
 }
 
 type Entry = Extract<LogRecord, { readonly kind: "entry" }>["entry"];
 
-/** What can be read. Entries that were replaced, or dropped for a snapshot, are not among them. */
+/** The readable entries, without those that were overwritten or discarded for a snapshot. */
 class Told {
   readonly entries = new Map<number, Entry>();
   first = 0;
@@ -58,13 +58,13 @@ class Told {
 export async function checkHistory(parts: HistoryParts): Promise<void> {
   const { self, archive, hasFailed } = parts;
   const told = await historyOf(parts);
-  check(told.damage === null || hasFailed, "the history is damaged", () => ({ self, damage: told.damage }));
+  check(told.damage === null || hasFailed, "the history is corrupt", () => ({ self, damage: told.damage }));
   for (const entry of told.entries.values()) checkEntry(parts, entry);
   if (hasFailed) return;
   const { first, last, wasReset, entries } = told;
   check(
     entries.size === 0 || entries.size === last - first + 1,
-    "an entry of the history is missing",
+    "the history has a gap",
     () => ({
       self,
       first,
@@ -73,7 +73,7 @@ export async function checkHistory(parts: HistoryParts): Promise<void> {
     }),
   );
   if (archive === null || archive.bytesMax < BYTES_ENOUGH || archive.ageMsMax < AGE_MS_ENOUGH) return;
-  check(wasReset || first === 1, "the archive lacks the beginning", () => ({ self, first, last }));
+  check(wasReset || first === 1, "the archive is missing the first entries", () => ({ self, first, last }));
 }
 
 async function historyOf({ disk, directory }: HistoryParts): Promise<Told> {
@@ -91,7 +91,7 @@ function checkEntry({ self, log }: HistoryParts, { index, term, payload }: Entry
   const known = log.at(index);
   if (known === undefined) return;
   const same = known.term === term && Buffer.compare(known.payload, payload) === 0;
-  check(same || index > log.highest, "the history holds an entry that was not committed there", () => ({
+  check(same || index > log.highest, "a history entry differs from the committed entry", () => ({
     self,
     index,
     term,

@@ -1,4 +1,4 @@
-// How a checker says that something that must always be true is not.
+// How checkers report a violated invariant.
 
 export class CheckFailure extends Error {
   readonly checker: string;
@@ -12,7 +12,7 @@ export class CheckFailure extends Error {
   }
 }
 
-/** Bound to one checker's name. */
+/** An assertion bound to a checker's name. */
 export type Check = (
   condition: boolean,
   message: string,

@@ -1,5 +1,5 @@
-// Invariant 1: a committed event is never lost or changed. One log is gathered from what every member says is committed;
-// and each member is held to it for ever.
+// Invariant 1: a committed event is never lost or changed. Builds a reference log from the entries that members report
+// as committed, and compares every member with it.
 import type { LogIndex } from "../../src/kernel/ids.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import { type Entry, isOwn, type RaftNode } from "../../src/raft/index.ts";
@@ -15,18 +15,18 @@ interface Seen {
 }
 
 export class CommittedLog {
-  /** The newest index that any member has called committed. */
+  /** The highest index that any member has reported as committed. */
   highest = 0;
   readonly #entries = new Map<number, { readonly term: number; readonly payload: Uint8Array }>();
   readonly #seen = new Map<string, Seen>();
   readonly #onCommitted: (entry: HistoryEntry) => void;
 
-  /** @param onCommitted called for each entry with events, in order, when the first member calls it committed */
+  /** @param onCommitted called in order for each entry with events, when a member first reports it as committed */
   constructor(onCommitted: (entry: HistoryEntry) => void) {
     this.#onCommitted = onCommitted;
   }
 
-  /** Looks at a member after something happened to it. */
+  /** Checks the member's newly committed entries. */
   observe(member: string, life: Life, node: Pick<RaftNode, "readCommitted">): void {
     const seen = this.#seenBy(member, life);
     const entries = node.readCommitted((seen.commitIndex + 1) as LogIndex);
@@ -36,7 +36,7 @@ export class CommittedLog {
     this.highest = Math.max(this.highest, seen.commitIndex);
   }
 
-  /** Undefined if no member has called it committed. */
+  /** Undefined if no member has reported the index as committed. */
   at(index: number): { readonly term: number; readonly payload: Uint8Array } | undefined {
     return this.#entries.get(index);
   }
@@ -53,7 +53,7 @@ export class CommittedLog {
     const { index, term, payload } = entry;
     const known = this.#entries.get(index);
     if (known === undefined) {
-      check(index > this.highest, "an entry appears where another or none was committed", () => ({
+      check(index > this.highest, "a new entry appeared at or below the highest committed index", () => ({
         self,
         index,
         term,
@@ -77,6 +77,6 @@ export class CommittedLog {
 function decoded(entry: Entry): HistoryEntry {
   const { index, term, payload } = entry;
   const content = decodeEntry(payload);
-  check(content.ok, "a committed entry cannot be read", () => ({ index, term }));
+  check(content.ok, "a committed entry cannot be decoded", () => ({ index, term }));
   return { index, term, ...content.value };
 }

@@ -1,4 +1,4 @@
-// Check-quorum: a leader that no majority answers steps down, also if nobody tells it that another one was elected.
+// Checks CheckQuorum: a leader that cannot reach a majority steps down, even if it never learns of its successor.
 import type { RaftStatus } from "../../src/raft/index.ts";
 import { type Check, checkOf } from "./check.ts";
 
@@ -8,12 +8,12 @@ export class DeposedLeaders {
   readonly #since = new Map<string, number>();
   readonly #ticksMax: number;
 
-  /** @param ticksMax for which a leader may go on after another one was elected */
+  /** @param ticksMax how long a leader may remain after its successor was elected */
   constructor(ticksMax: number) {
     this.#ticksMax = ticksMax;
   }
 
-  /** Looks at all members that are up. */
+  /** @param members the status of every running member */
   look(tick: number, members: readonly RaftStatus[]): void {
     const leaders = members.filter(({ role }) => role === "leader");
     const newest = Math.max(...leaders.map(({ term }) => term));

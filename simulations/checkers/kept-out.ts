@@ -1,5 +1,4 @@
-// What operators keep out of the offers is not offered: agents that are deactivated, drain or have drained, and those of
-// machines that are down.
+// Checks that no offer is made for an agent that is deactivated, draining or drained, or whose machine is down.
 import type { HistoryEntry } from "../../src/master/types.ts";
 import { isDown } from "../../src/state/machines.ts";
 import type { ClusterState } from "../../src/state/model.ts";
@@ -7,14 +6,14 @@ import { type Check, checkOf } from "./check.ts";
 
 const check: Check = checkOf("kept-out");
 
-/** @param state after the entry */
+/** @param state the state after the entry */
 export function checkKeptOut(state: ClusterState, { index, events }: HistoryEntry): void {
   for (const event of events) {
     if (event.kind !== "OffersMade") continue;
     for (const { id, agentId } of event.offers) {
       const agent = state.agents.get(agentId);
       const isOut = agent === undefined || agent.deactivation !== undefined || isDown(state, agent.spec);
-      check(!isOut || !state.offers.has(id), "an agent is offered that operators keep out", () => ({
+      check(!isOut || !state.offers.has(id), "an agent that is deactivated or down was offered", () => ({
         index,
         id,
         agentId,

@@ -1,14 +1,14 @@
-// What the check of linearizability is about: operations of clients, and the machine that they believe to talk to.
+// Types for the linearizability checker: client operations and the sequential model.
 
-/** What one client asked of one key, and what it was told. */
+/** One client request on one key, with its response. */
 export interface Operation<In, Out> {
   readonly client: string;
-  /** Operations on different keys are checked apart: use one key where an answer spans several. */
+  /** Keys are checked independently. Operations whose results span several items must share one key. */
   readonly key: string;
   readonly input: In;
-  /** Any unit, as long as all clients read the same clock. Equal times count as overlapping. */
+  /** In any unit, from a clock shared by all clients. Equal times count as overlapping. */
   readonly callAt: number;
-  /** Null if it was never answered: it may take effect at any time after its call, or never. */
+  /** Null if there was no response: the operation may take effect at any time after its call, or never. */
   readonly answer: Answer<Out> | null;
 }
 
@@ -17,31 +17,31 @@ export interface Answer<Out> {
   readonly returnAt: number;
 }
 
-/** One key of the machine that clients believe to be talking to. All functions are pure. */
+/** The sequential specification of one key. All functions are pure. */
 export interface Model<State, In, Out> {
   readonly initial: State;
   /**
-   * The state after the operation; null if it could not have been answered like this in this state. Without an answer
-   * (null) any output is right.
+   * Returns the state after the operation, or null if the response is impossible in this state. Without a response, any
+   * output is valid.
    */
   readonly step: (state: State, input: In, answer: Answer<Out> | null) => { readonly state: State } | null;
-  /** It leaves every state as it is. */
+  /** True if the operation never changes the state. */
   readonly isRead: (input: In) => boolean;
-  /** The same for equal states, different for different ones. */
+  /** Equal if and only if the states are equal. */
   readonly stateKey: (state: State) => string;
-  /** For people; output is null where there was no answer. */
+  /** Formats an operation. `output` is null if there was no response. */
   readonly show: (input: In, output: Out | null) => string;
   /**
-   * True if a history without this write is linearizable whenever the one with it is, as when nobody has noticed it.
-   * `others` may hold the write itself. Makes searches shorter and witnesses smaller; false is always a right answer.
+   * True if removing this write keeps a linearizable history linearizable, for example because no read observed it.
+   * `others` may include the write itself. This only speeds up the search and shrinks witnesses; false is always safe.
    */
   readonly canBeLeftOut?: (write: Operation<In, Out>, others: readonly Operation<In, Out>[]) => boolean;
 }
 
-/** A part of a history that cannot be put in order, as small as was found, in the order of the calls. */
+/** The smallest non-linearizable subhistory found, sorted by call time. */
 export interface Witness<In, Out> {
   readonly key: string;
   readonly operations: readonly Operation<In, Out>[];
-  /** Indexes in `operations`: as many as can be put in order. */
+  /** The longest valid partial linearization, as indexes into `operations`. */
   readonly longestOrder: readonly number[];
 }

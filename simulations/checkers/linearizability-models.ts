@@ -1,4 +1,4 @@
-// What clients of Tepui may believe to be talking to, as models for checkLinearizable.
+// Sequential models for `checkLinearizable`.
 import type { Model, Operation } from "./linearizability-model.ts";
 
 export type RegisterInput<Value> =
@@ -7,7 +7,7 @@ export type RegisterInput<Value> =
 
 type RegisterValue = string | number | null;
 
-/** One value, read and written. The output of a write is null. */
+/** A read/write register. The output of a write is null. */
 export function registerModel(
   initial: RegisterValue = null,
 ): Model<RegisterValue, RegisterInput<RegisterValue>, RegisterValue> {
@@ -27,7 +27,10 @@ export function registerModel(
   };
 }
 
-/** A write that nobody has read can be taken out of every order: no read stands between it and the next one. */
+/**
+ * A write that no read observed can be removed from any linearization, because no read lies between it and the next
+ * write.
+ */
 function hasRead(
   { input, answer }: Operation<RegisterInput<RegisterValue>, RegisterValue>,
   write: Operation<RegisterInput<RegisterValue>, RegisterValue>,
@@ -42,12 +45,12 @@ function hasRead(
 
 export type FlagsInput =
   | { readonly kind: "set" | "clear"; readonly flag: string }
-  /** Answered with the flag if it is set, or with nothing. */
+  /** Returns the flag if it is set, otherwise nothing. */
   | { readonly kind: "has"; readonly flag: string }
-  /** Answered with the flags that are set, in any order. */
+  /** Returns the flags that are set, in any order. */
   | { readonly kind: "list" };
 
-/** A set of names, read as a whole: which frameworks there are, which tasks, whose offers are suppressed. */
+/** A set of names that is read atomically, such as the frameworks or a framework's tasks. */
 export const flagsModel: Model<ReadonlySet<string>, FlagsInput, readonly string[] | null> = {
   initial: new Set(),
   step: (state, input, answer) => {
@@ -74,7 +77,7 @@ export const flagsModel: Model<ReadonlySet<string>, FlagsInput, readonly string[
   },
 };
 
-/** Whether somebody was told that the flag is set, or is not. */
+/** Whether the operation observed the flag in the given state. */
 function hasSeen(
   { input, answer }: Operation<FlagsInput, readonly string[] | null>,
   flag: string,
@@ -86,8 +89,8 @@ function hasSeen(
 }
 
 /**
- * The same history flag by flag: each list becomes a read of every flag that the history names. Cheaper to check than
- * the whole, and weaker: that one flag was seen without another is not noticed.
+ * Splits the history into one register per flag; each list becomes a read of every flag in the history. This is cheaper
+ * to check but weaker: it misses inconsistencies between flags.
  */
 export function flagByFlag(
   history: readonly Operation<FlagsInput, readonly string[] | null>[],

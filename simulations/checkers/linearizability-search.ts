@@ -1,9 +1,9 @@
-// The search for one order of one key's operations that explains all answers: depth first, as Wing and Gong (1993), with
-// Lowe's memory (2017) of which sets of operations have led to which states.
+// Searches for a linearization of one key's operations: depth first (Wing and Gong 1993), with memoization of the
+// operation sets and states already visited (Lowe 2017).
 import type { Model, Operation } from "./linearizability-model.ts";
 
 export type Found =
-  /** Indexes in the order of taking effect; unanswered operations may be missing. */
+  /** Indexes in linearization order. Operations without a response may be missing. */
   | { readonly kind: "order"; readonly order: readonly number[] }
   | { readonly kind: "none"; readonly longestOrder: readonly number[] }
   | { readonly kind: "given-up"; readonly steps: number };
@@ -14,7 +14,7 @@ interface Frame<State> {
   next: number;
 }
 
-/** Searches depth first for an order of one key's operations. @param operations sorted by call */
+/** @param operations sorted by call time */
 export function findOrder<State, In, Out>(
   model: Model<State, In, Out>,
   operations: readonly Operation<In, Out>[],
@@ -41,7 +41,7 @@ export function findOrder<State, In, Out>(
     const { input, answer } = operations[index] as Operation<In, Out>;
     const after = model.step(frame.state, input, answer);
     if (after === null) continue;
-    // A read that fits now may as well take effect now: nothing else depends on when it does.
+    // A read that is valid now can be linearized now, since nothing depends on its position.
     if (model.isRead(input)) frame.next = frame.candidates.length;
     tried.flip(index);
     if (!tried.isNew(model.stateKey(after.state))) {
@@ -57,16 +57,16 @@ export function findOrder<State, In, Out>(
 }
 
 interface Unplaced {
-  /** Those that no other must come before; answered ones first, since others need not happen at all. */
+  /** The operations that can come next. Completed ones are listed first, since the others need not happen at all. */
   candidates(): readonly number[];
   take(index: number): void;
-  /** In the opposite order of `take`. */
+  /** Must be called in the reverse order of `take`. */
   putBack(index: number): void;
-  /** How many of them were answered. */
+  /** Number of remaining operations that have a response. */
   answered(): number;
 }
 
-/** The operations that have no place yet, as a list in the order of calls that is mended as Knuth's dancing links. */
+/** The operations not yet linearized, as a linked list in call order with undo (Knuth's dancing links). */
 function unplacedOf<In, Out>(
   operations: readonly Operation<In, Out>[],
   isRead: (input: In) => boolean,
@@ -115,13 +115,13 @@ function unplacedOf<In, Out>(
 }
 
 interface TriedStates {
-  /** Puts an operation into the set of those that have taken effect, or takes it out. */
+  /** Toggles an operation's membership in the set of linearized operations. */
   flip(index: number): void;
-  /** Whether this state has not been reached by this set before; remembers it. */
+  /** Records the pair of the current set and this state. Returns false if it was already visited. */
   isNew(stateKey: string): boolean;
 }
 
-/** Lowe's memory. Sets are compared in full: the hash only finds them. */
+/** Lowe's memoization. The hash only locates candidates; sets are compared in full. */
 function triedStates(operations: number): TriedStates {
   const placed = new Uint32Array(Math.ceil(operations / 32));
   const tried = new Map<string, Uint32Array[]>();

@@ -1,16 +1,16 @@
-// A history that is not linearizable, made small enough to be read, and its picture. Each way of making it smaller
-// keeps the proof: if the smaller one cannot be put in order, neither can the whole.
+// Shrinks a non-linearizable history and draws it as a timeline. Every reduction is sound: if the smaller history is
+// not linearizable, neither is the original.
 import type { Model, Operation, Witness } from "./linearizability-model.ts";
 import { findOrder } from "./linearizability-search.ts";
 
-/** Smaller histories that are tried, one search each. */
+/** Maximum number of reductions to try. Each costs one search. */
 const ATTEMPTS_MAX = 1_000;
-/** Width of the picture. Characters. */
+/** Width of the timeline, in characters. */
 const BAR_COLUMNS_MAX = 60;
 
 type Operations<In, Out> = readonly Operation<In, Out>[];
 
-/** @param operations of one key, sorted by call, for which there is no order */
+/** @param operations a non-linearizable history of one key, sorted by call time */
 export function shrunk<State, In, Out>(
   model: Model<State, In, Out>,
   key: string,
@@ -26,7 +26,7 @@ export function shrunk<State, In, Out>(
   return { key, operations: few, longestOrder: found.kind === "none" ? found.longestOrder : [] };
 }
 
-/** What had happened at the earliest answer at which the history was wrong already. */
+/** Returns the history up to the earliest response that makes it non-linearizable. */
 function shortestPrefix<In, Out>(
   operations: Operations<In, Out>,
   fails: (part: Operations<In, Out>) => boolean,
@@ -44,14 +44,14 @@ function shortestPrefix<In, Out>(
   return fails(prefix) ? prefix : operations;
 }
 
-/** Answers that came later have not been given yet. */
+/** Truncates the history at `time`. Later responses are removed. */
 function until<In, Out>(operations: Operations<In, Out>, time: number): Operations<In, Out> {
   return operations
     .filter(({ callAt }) => callAt <= time)
     .map((each) => (each.answer !== null && each.answer.returnAt > time ? { ...each, answer: null } : each));
 }
 
-/** Without reads, and without writes of which the model says that they can be left out, one after the other. */
+/** Removes reads, and writes that the model allows to omit, one at a time. */
 function withoutNeedless<State, In, Out>(
   model: Model<State, In, Out>,
   operations: Operations<In, Out>,
@@ -66,7 +66,7 @@ function withoutNeedless<State, In, Out>(
   return kept;
 }
 
-/** A line for each operation: who, from when to when, what; then how far an order was found. */
+/** Draws one line per operation (client, interval, operation), followed by the longest partial linearization. */
 export function showWitness<State, In, Out>(
   model: Model<State, In, Out>,
   { key, operations, longestOrder }: Witness<In, Out>,

@@ -1,4 +1,4 @@
-// The checker of linearizability against one that tries every order, and against histories that people have judged.
+// Tests the linearizability checker against a brute-force search and against hand-written histories.
 
 import { describe, expect, test } from "vitest";
 import { fc } from "../../test/support/seeded.ts";
@@ -26,24 +26,24 @@ function read(client: string, output: number, callAt: number, returnAt: number):
   return { client, key: "x", input: { kind: "read" }, callAt, answer: { output, returnAt } };
 }
 
-describe("histories that are linearizable", () => {
+describe("linearizable histories", () => {
   test.each<[string, RegisterOperation[]]>([
     ["none", []],
-    ["one after the other", [write("a", 1, 1, 2), read("b", 1, 3, 4)]],
-    ["a read beside a write, old value", [write("a", 1, 1, 4), read("b", 0, 2, 3)]],
-    ["a read beside a write, new value", [write("a", 1, 1, 4), read("b", 1, 2, 3)]],
+    ["sequential operations", [write("a", 1, 1, 2), read("b", 1, 3, 4)]],
+    ["a read concurrent with a write returns the old value", [write("a", 1, 1, 4), read("b", 0, 2, 3)]],
+    ["a read concurrent with a write returns the new value", [write("a", 1, 1, 4), read("b", 1, 2, 3)]],
     [
-      "an unanswered write that happens late",
+      "a write without a response takes effect late",
       [write("a", 1, 1, null), read("b", 0, 2, 3), read("b", 1, 4, 5)],
     ],
-    ["an unanswered write that never happens", [write("a", 1, 1, null), read("b", 0, 2, 3)]],
-    ["an answer at the moment of the next call", [write("a", 1, 1, 2), read("b", 0, 2, 3)]],
+    ["a write without a response never takes effect", [write("a", 1, 1, null), read("b", 0, 2, 3)]],
+    ["a response at the same time as the next call", [write("a", 1, 1, 2), read("b", 0, 2, 3)]],
   ])("%s", (_, history) => {
     expect(checkLinearizable(register, history)).toMatchObject({ ok: true, operations: history.length });
   });
 });
 
-describe("histories that are not", () => {
+describe("non-linearizable histories", () => {
   test.each<[string, RegisterOperation[]]>([
     ["a stale read", [write("a", 1, 1, 2), read("b", 0, 3, 4)]],
     ["a lost update", [write("a", 1, 1, 2), write("b", 2, 3, 4), read("c", 1, 5, 6)]],
@@ -51,11 +51,11 @@ describe("histories that are not", () => {
       "a write that is applied twice",
       [write("a", 1, 1, 2), write("b", 2, 3, 4), read("c", 2, 5, 6), read("c", 1, 7, 8)],
     ],
-    ["a value that goes back", [write("a", 1, 1, 8), read("b", 1, 2, 3), read("c", 0, 4, 5)]],
-    ["a value that nobody wrote", [write("a", 1, 1, 2), read("b", 7, 1, 2)]],
-    ["a value from before its write", [read("b", 1, 1, 2), write("a", 1, 3, 4)]],
+    ["a new value followed by the old one", [write("a", 1, 1, 8), read("b", 1, 2, 3), read("c", 0, 4, 5)]],
+    ["a value that was never written", [write("a", 1, 1, 2), read("b", 7, 1, 2)]],
+    ["a value read before its write", [read("b", 1, 1, 2), write("a", 1, 3, 4)]],
     [
-      "an unanswered write that is taken back",
+      "a write without a response is observed and then undone",
       [write("a", 1, 1, null), read("b", 1, 2, 3), read("b", 0, 4, 5)],
     ],
   ])("%s", (_, history) => {
@@ -67,7 +67,7 @@ describe("histories that are not", () => {
 
 type FlagHistory = History<FlagsInput, readonly string[] | null>;
 
-test("flags: a list without what was set before it", () => {
+test("flags: rejects a list that misses an earlier write", () => {
   const history: FlagHistory = new History();
   history.call("a", "all", { kind: "set", flag: "first" }).answered(null);
   const second = history.call("a", "all", { kind: "set", flag: "second" });
@@ -77,7 +77,7 @@ test("flags: a list without what was set before it", () => {
   expect(checkLinearizable(registerModel(), flagByFlag(history.operations())).ok).toBe(false);
 });
 
-test("flags: two lists that saw two writes in different orders, which only the whole shows", () => {
+test("flags: only the atomic model rejects two lists that see two writes in different orders", () => {
   const history: FlagHistory = new History();
   const first = history.call("a", "all", { kind: "set", flag: "first" });
   const second = history.call("b", "all", { kind: "set", flag: "second" });
@@ -92,7 +92,7 @@ test("flags: two lists that saw two writes in different orders, which only the w
   expect(checkLinearizable(registerModel(), flagByFlag(history.operations())).ok).toBe(true);
 });
 
-test("a history leaves out what was refused and keeps what was never answered", () => {
+test("a history omits rejected calls and retains calls without a response", () => {
   const history = new History<RegisterInput<number>, number | null>();
   const refused = history.call("a", "x", { kind: "write", value: 1 });
   history.call("b", "x", { kind: "write", value: 2 });
@@ -106,7 +106,7 @@ test("a history leaves out what was refused and keeps what was never answered", 
   ]);
 });
 
-test("a witness is small and can be read", () => {
+test("shrinks and formats the witness", () => {
   const noise = Array.from({ length: 100 }, (_, i) => [
     write("noise", 100 + i, 10 * i, 10 * i + 1),
     read("noise", 100 + i, 10 * i + 2, 10 * i + 3),
@@ -118,7 +118,7 @@ test("a witness is small and can be read", () => {
     read("carol", 1, 2_004, 2_005),
     ...noise.map((each) => ({ ...each, key: "y" })),
   ]);
-  if (verdict.ok !== false) throw new Error("it is wrong");
+  if (verdict.ok !== false) throw new Error("expected a non-linearizable history");
   expect(verdict.witness.operations).toHaveLength(3);
   expect(`\n${showWitness(register, verdict.witness)}\n`).toBe(`
 No order of these 3 operations on "x" explains their answers:
@@ -129,17 +129,17 @@ No order of these 3 operations on "x" explains their answers:
 `);
 });
 
-test("a search that takes too long is given up, not called right", () => {
+test("reports unknown when the search exceeds its step limit", () => {
   const verdict = checkLinearizable(register, [write("a", 1, 1, 2), read("b", 1, 3, 4)], 1);
   expect(verdict).toEqual({ ok: "unknown", key: "x", steps: 1 });
 });
 
-test("many clients and unanswered writes stay within the limit", () => {
+test("stays within the step limit with many clients and incomplete writes", () => {
   const history = longHistory();
   expect(checkLinearizable(register, history)).toMatchObject({ ok: true });
 });
 
-/** A register that is asked by eight clients; every tenth write is done late and not answered. */
+/** Eight clients use one register. Some writes get no response. */
 function longHistory(): RegisterOperation[] {
   const operations: RegisterOperation[] = [];
   let value = 0;
@@ -180,7 +180,7 @@ const operation = fc
     }),
   );
 
-test("agrees with the trial of every order", () => {
+test("agrees with brute force on registers", () => {
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 6 }), (history) => {
       const verdict = checkLinearizable(register, history);
@@ -212,7 +212,7 @@ const flagOperation = fc
     answer: took === null ? null : { output, returnAt: callAt + took },
   }));
 
-test("agrees with the trial of every order on sets of flags; flag by flag finds no more", () => {
+test("agrees with brute force on flag sets, and the per-flag check has no false positives", () => {
   fc.assert(
     fc.property(fc.array(flagOperation, { maxLength: 5 }), (history) => {
       const verdict = checkLinearizable(flagsModel, history);
@@ -223,7 +223,7 @@ test("agrees with the trial of every order on sets of flags; flag by flag finds 
   );
 });
 
-/** Tries every order of every choice of the unanswered operations. */
+/** Tries every permutation, with every subset of the operations that have no response. */
 function bruteForce<State, In, Out>(
   model: Model<State, In, Out>,
   history: readonly Operation<In, Out>[],

@@ -1,6 +1,6 @@
-// Whether what clients saw of a cluster could have come from one machine that does one operation at a time: each
-// between its call and its answer (Herlihy and Wing 1990). The search is Wing and Gong's with Lowe's memory of states
-// already tried (Lowe 2017), key by key, as locality allows. Pure; the models are in linearizability-models.ts.
+// Checks that a history is linearizable: each operation appears to take effect atomically between its call and its
+// response (Herlihy and Wing 1990). Linearizability is local, so each key is searched separately. Pure; the models are
+// in models.ts.
 import type { Model, Operation, Witness } from "./linearizability-model.ts";
 import { findOrder } from "./linearizability-search.ts";
 import { shrunk } from "./linearizability-witness.ts";
@@ -10,13 +10,13 @@ export type { Answer, Model, Operation, Witness } from "./linearizability-model.
 export type Verdict<In, Out> =
   | { readonly ok: true; readonly operations: number; readonly keys: number }
   | { readonly ok: false; readonly witness: Witness<In, Out> }
-  /** The search was given up at its limit: nothing is known of this key. */
+  /** The search reached its step limit, so the result for this key is unknown. */
   | { readonly ok: "unknown"; readonly key: string; readonly steps: number };
 
-/** Steps of the model, for one key, after which a search is given up. A second or two of work. */
+/** Model steps per key before the search gives up; one or two seconds of CPU time. */
 export const SEARCH_STEPS_MAX = 2_000_000;
 
-/** A failure in any key comes before a search of another that was given up. */
+/** A violation on any key takes precedence over an unknown result on another. */
 export function checkLinearizable<State, In, Out>(
   model: Model<State, In, Out>,
   history: readonly Operation<In, Out>[],
@@ -33,7 +33,7 @@ export function checkLinearizable<State, In, Out>(
   return givenUp ?? { ok: true, operations: history.length, keys: keys.size };
 }
 
-/** Without unanswered writes that nobody has noticed: each would double the search. */
+/** Removes unobserved writes without a response, because each would double the search. */
 function withoutIdle<State, In, Out>(
   model: Model<State, In, Out>,
   operations: readonly Operation<In, Out>[],

@@ -1,14 +1,14 @@
-// Log matching (Raft paper, figure 3): if two logs have an entry of the same index and term, they are the same up to
-// there. Watched on the wire: what leaders send is what they and their followers have.
+// Checks Log Matching (Raft paper, figure 3): logs that share an entry's index and term are identical up to that entry.
+// Inspects the appends that leaders send.
 import type { MemberId } from "../../src/kernel/ids.ts";
 import { decodeMessage } from "../../src/raft/peers/codec.ts";
 import { type Check, checkOf } from "./check.ts";
 
 const check: Check = checkOf("log-matching");
 
-/** Kind of an append on the wire (src/raft/peers/codec.ts). */
+/** Wire type of an append (see the Raft message codec). */
 const APPEND = 20;
-/** Shorter ones bring no entries. */
+/** Frames up to this size carry no entries. */
 const EMPTY_APPEND_BYTES_MAX = 48;
 
 interface Known {
@@ -17,10 +17,10 @@ interface Known {
 }
 
 export class LogMatching {
-  /** By index and term: entries are equal, and so are the terms before them, which makes equal pasts. */
+  /** By index and term. Equal payloads and equal preceding terms imply equal prefixes, by induction. */
   readonly #known = new Map<string, Known>();
 
-  /** A frame of one connection between members has arrived. */
+  /** Inspects a frame delivered between two members. */
   arrived(from: string, to: string, frame: Uint8Array): void {
     if (frame[0] !== APPEND || frame.length <= EMPTY_APPEND_BYTES_MAX) return;
     const decoded = decodeMessage(frame, from as MemberId, to as MemberId);
@@ -40,7 +40,7 @@ export class LogMatching {
       return;
     }
     const same = known.termBefore === entry.termBefore && Buffer.compare(known.payload, entry.payload) === 0;
-    check(same, "two entries of one index and term differ, or what is before them", () => ({
+    check(same, "entries with the same index and term differ in payload or preceding term", () => ({
       from,
       index,
       term,

@@ -1,5 +1,5 @@
-// The checker finds what it is for: a framework that waits while something is held and not used, and it lets pass
-// whoever waits for a good reason.
+// The starvation checker reports a framework that waits while another holds unused resources, and accepts legitimate
+// waits.
 import { expect, test } from "vitest";
 import { asId, type FrameworkId } from "../../src/kernel/ids.ts";
 import { Cluster, scalars, taskSpec } from "../../test/unit/state/cluster.ts";
@@ -7,14 +7,14 @@ import { NoStarvation } from "./no-starvation.ts";
 
 const PATIENCE_MS = 2_000;
 
-/** One agent, held whole by the first framework; the second competes. Nothing is allocated any more. */
+/** The first framework holds an offer for the only agent while the second one waits. No further allocation runs. */
 function starving(): { cluster: Cluster; waiting: FrameworkId; checker: NoStarvation } {
   const cluster = new Cluster();
   cluster.setPolicy({ optimisticAfterMs: PATIENCE_MS });
   const agentId = cluster.agent(scalars({ cpus: 2, mem: 512 }));
   cluster.subscribe();
   const [held] = cluster.allocate();
-  if (held?.agentId !== agentId) throw new Error("it is not held");
+  if (held?.agentId !== agentId) throw new Error("expected an offer for the agent");
   const waiting = cluster.subscribe({ roles: [asId("waiting")] });
   const checker = new NoStarvation();
   checker.watch();
@@ -30,19 +30,19 @@ function lookFor(checker: NoStarvation, cluster: Cluster, fromMs: number, toMs: 
   for (let atMs = fromMs; atMs <= toMs; atMs += 500) checker.look(cluster.state, atMs, isLed);
 }
 
-test("who waits for longer than the operator's time and a few cycles is starved", () => {
+test("reports a framework that waits longer than the threshold plus a few cycles", () => {
   const { cluster, checker } = starving();
   lookFor(checker, cluster, 500, 8_000);
   expect(() => lookFor(checker, cluster, 8_500, 10_000)).toThrow("a framework is starved");
 });
 
-test("nobody is starved while nobody leads, nor by what is used, nor if it is offered something in between", () => {
+test("reports nothing without a leader, when the resources are in use, or after an intervening offer", () => {
   const unled = starving();
   lookFor(unled.checker, unled.cluster, 500, 60_000, false);
 
   const used = starving();
   const [held] = used.cluster.state.offers.values();
-  if (held === undefined) throw new Error("there is an offer");
+  if (held === undefined) throw new Error("expected an offer");
   used.cluster.accept([held], [{ ...taskSpec("all", held.agentId), resources: held.resources }]);
   note(used.checker, used.cluster, 500);
   lookFor(used.checker, used.cluster, 1_000, 60_000);
@@ -51,7 +51,7 @@ test("nobody is starved while nobody leads, nor by what is used, nor if it is of
   lookFor(served.checker, served.cluster, 500, 7_000);
   served.cluster.wait(PATIENCE_MS);
   const [shown] = served.cluster.allocate();
-  if (shown === undefined) throw new Error("it is shown what is held");
+  if (shown === undefined) throw new Error("expected an optimistic offer");
   note(served.checker, served.cluster, 7_500);
   served.cluster.decline(served.waiting, [shown.id], 0);
   note(served.checker, served.cluster, 7_501);

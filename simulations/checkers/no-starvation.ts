@@ -1,6 +1,6 @@
-// Where optimistic offers are made, what others merely hold can starve nobody: whoever has had no offer for the
-// operator's time, and for whom all the while something is unused that it wants and may have, is offered something
-// within a few cycles. Worked out from tasks, executors and offers, not as the allocator does it.
+// Checks that, with optimistic offers, outstanding offers starve no framework. A framework that has had no offer for
+// the configured threshold, while resources that it can use were idle, must get an offer within a few cycles. Computed
+// from tasks, executors and offers, independently of the allocator.
 import { type Resources, scalarOf, sum, without } from "../../src/allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../src/kernel/ids.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
@@ -9,17 +9,17 @@ import { type Check, checkOf } from "./check.ts";
 
 const check: Check = checkOf("no-starvation");
 
-/** What cycles may be late by: they rest, and machines' clocks differ. Milliseconds. */
+/** Slack for pauses between allocation cycles and for clock drift. */
 const LATE_MS = 6_000;
 
 export interface Waiting {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
-  /** When it last had an offer, or began to compete. */
+  /** When it last had an offer, or started to want offers. */
   readonly since: number;
 }
 
-/** Who competes and has no offer, and since when. Told of the state after each change. */
+/** Tracks which frameworks want offers but have none, and since when. Must be updated after each state change. */
 export class WaitingList {
   #waiting: ReadonlyMap<string, Waiting> = new Map();
 
@@ -42,19 +42,19 @@ export class WaitingList {
   }
 }
 
-/** Only a cluster that works owes anybody an offer: it is watched when all is healed, while it has a leader. */
+/** Active only after all faults are healed, and only while there is a leader. */
 export class NoStarvation {
   readonly #list = new WaitingList();
-  /** Since when something is unused for each of those who wait; null while nothing is watched. */
+  /** For each waiting client, since when usable resources have been idle. Null while the checker is inactive. */
   #couldHave: Map<string, number> | null = null;
-  /** How often somebody who waited was looked at while there was something for it. */
+  /** Number of checks of a waiting client for which resources were idle. */
   looks = 0;
 
   watch(): void {
     this.#couldHave = new Map();
   }
 
-  /** @param atMs virtual time of the world */
+  /** @param atMs virtual time */
   committed(state: ClusterState, { events }: HistoryEntry, atMs: number): void {
     this.#list.note(state, atMs);
     if (this.#couldHave === null) return;
@@ -63,7 +63,7 @@ export class NoStarvation {
     this.look(state, atMs, true);
   }
 
-  /** @param isLed whether somebody leads who has committed all of this state */
+  /** @param hasLeader whether there is a leader that has committed all of this state */
   look(state: ClusterState, atMs: number, isLed: boolean): void {
     const { optimisticAfterMs: afterMs } = state.policy;
     const before = this.#couldHave;
@@ -89,7 +89,7 @@ export function hasOffer(state: ClusterState, client: Pick<Waiting, "frameworkId
   return false;
 }
 
-/** Cautious: where a quota, a constraint or any filter might be in the way it says no. */
+/** Conservative: returns false if a quota, a constraint or a filter might apply. */
 export function couldHaveSomething(
   state: ClusterState,
   { frameworkId, role }: Pick<Waiting, "frameworkId" | "role">,
@@ -123,7 +123,7 @@ function isOpenTo(
   return filters?.some(({ until }) => until > now) !== true;
 }
 
-/** Of what is neither reserved nor of any kind of its own: neither used nor offered to the framework already. */
+/** The agent's plain unreserved resources that are neither in use nor already offered to the framework. */
 function unusedFor(state: ClusterState, { id }: Framework, agent: Agent): Resources {
   const total = (state.allocator.agents.get(agent.id)?.total ?? []).filter(({ meta }) => meta === "");
   const own = [...agent.offers.keys()].flatMap((offerId) => state.offers.get(offerId) ?? []);

@@ -1,4 +1,4 @@
-// Invariant 2: no resource is offered or used twice, no task is launched twice, no task is lost.
+// Invariant 2: no resource is offered or used twice, no task is launched twice, and no task is lost.
 
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { SimContainer, SimRuntime } from "../../src/simulation/virtual/sim-runtime.ts";
@@ -17,7 +17,7 @@ export interface MachineSize {
   readonly memoryBytes: number;
 }
 
-/** Before the ledger takes the entry. */
+/** Must be called before the ledger records the entry. */
 export function checkLaunches(ledger: TaskLedger, { index, events }: HistoryEntry): void {
   for (const event of events) {
     if (event.kind === "TaskStatusUpdated") checkUpdate(ledger, index, event);
@@ -32,18 +32,18 @@ function checkLaunch(ledger: TaskLedger, index: number, launch: TaskLaunched): v
 }
 
 /**
- * An agent repeats an update until it is acknowledged, to one leader after the other; it counts once, and once more if it comes with
- * the news that the task has ended meanwhile.
+ * An agent retries an update, across leaders, until it is acknowledged. The log may record it once, and once more if
+ * the retry reports that the task has since terminated.
  */
 function checkUpdate(ledger: TaskLedger, index: number, event: TaskStatusUpdated): void {
   const { frameworkId, taskId, status } = event;
   const { updates, hasEnded } = ledger.of(frameworkId, taskId);
   const isKnown = status.uuid !== null && updates.has(status.uuid);
   const isNews = isTerminal(event.latestState) && !hasEnded;
-  check(!isKnown || isNews, "a status update is taken twice in the log", () => ({ ...event, index }));
+  check(!isKnown || isNews, "a status update is recorded twice in the log", () => ({ ...event, index }));
 }
 
-/** Nothing is offered or used twice in what the cluster knows. */
+/** Checks that the cluster state offers or uses no resource twice. */
 export function checkState(state: ClusterState): void {
   try {
     checkInvariants(state);
@@ -52,7 +52,9 @@ export function checkState(state: ClusterState): void {
   }
 }
 
-/** A container has started: it is the task's only one, its launch is committed, and the machine has room for it. */
+/**
+ * Checks a started container: it is the task's only one, its launch is committed, and the machine has capacity for it.
+ */
 export function checkStart(
   ledger: TaskLedger,
   container: SimContainer,
@@ -67,30 +69,30 @@ export function checkStart(
     machine,
     before: facts.containers.map((each) => each.machine),
   });
-  check(facts.launchedAt !== null, "a task runs whose launch is not committed", where);
+  check(facts.launchedAt !== null, "a task started before its launch was committed", where);
   check(facts.containers.length === 0, "a task is started twice", where);
   facts.containers.push(container);
   checkRoom(ledger, runtime, size, machine);
 }
 
-/** Containers of a removed framework end within their grace, while what they held is free again. */
+/** Ignores removed frameworks: their resources are released while their containers are still in the grace period. */
 function checkRoom(ledger: TaskLedger, runtime: SimRuntime, size: MachineSize, machine: string): void {
   const running = runtime.running().filter(({ frameworkId }) => !ledger.isRemoved(frameworkId));
   const cpuMillis = running.reduce((all, { spec }) => all + spec.limits.cpuMillis, 0);
-  // Of what it shares with others of its group a task may use more than it was given.
+  // A task in a group may exceed its own allocation by using the group's shared memory.
   const givenBytes = ({ limits }: SimContainer["spec"]): number =>
     limits.softMemoryBytes ?? limits.memoryBytes;
   const memoryBytes = running.reduce((all, { spec }) => all + givenBytes(spec), 0);
   check(
     cpuMillis <= size.cpuMillis && memoryBytes <= size.memoryBytes,
-    "tasks use more than their machine has",
+    "tasks exceed their machine's capacity",
     () => ({ machine, used: { cpuMillis, memoryBytes }, size, tasks: running.map(({ taskId }) => taskId) }),
   );
 }
 
 /**
- * At the end: no launched task of a framework that is still there is without an end that the framework knows.
- * @param stranded tasks that are unreachable for ever; none of them has run
+ * Final check: every launched task of a remaining framework has a terminal state that the framework knows.
+ * @param stranded permanently unreachable tasks, exempt if they never ran
  */
 export function checkNoneLost(ledger: TaskLedger, stranded: ReadonlySet<string>): void {
   for (const facts of ledger.tasks.values()) {

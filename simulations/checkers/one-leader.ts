@@ -1,5 +1,4 @@
-// One leader a term, and each has all that was committed before it (Raft paper, figure 3: election safety and leader
-// completeness).
+// Checks Election Safety and Leader Completeness (Raft paper, figure 3).
 import type { MasterStatus } from "../../src/master/types.ts";
 import { type Check, checkOf } from "./check.ts";
 
@@ -7,7 +6,7 @@ const check: Check = checkOf("one-leader");
 
 interface Leader {
   readonly member: string;
-  /** What was committed anywhere when it was first seen to lead. */
+  /** The highest committed index when this leader was first observed. */
   readonly committedThen: number;
   complete: boolean;
 }
@@ -15,12 +14,15 @@ interface Leader {
 export class OneLeader {
   readonly #leaders = new Map<number, Leader>();
 
-  /** Terms that had a leader. */
+  /** Number of terms that had a leader. */
   terms(): number {
     return this.#leaders.size;
   }
 
-  /** A member's role may have changed. @param committed the newest index that any member has called committed */
+  /**
+   * Call when a member's role may have changed. @param committed the highest index that any member has reported as
+   * committed
+   */
   observe({ role, self, term, ready, commitIndex }: MasterStatus, committed: number): void {
     if (role !== "leader") return;
     const known = this.#leaders.get(term);
@@ -31,7 +33,7 @@ export class OneLeader {
     check(known.member === self, "two leaders in one term", () => ({ term, one: known.member, two: self }));
     if (known.complete || !ready) return;
     known.complete = true;
-    check(commitIndex >= known.committedThen, "a leader lacks what was committed before it", () => ({
+    check(commitIndex >= known.committedThen, "a leader is missing previously committed entries", () => ({
       term,
       self,
       commitIndex,

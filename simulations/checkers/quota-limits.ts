@@ -1,6 +1,6 @@
-// No role is offered more than its quota allows: whenever offers are made, what is offered and held in each role and below
-// it is within its limit, and in those above it, for every resource of the offers. What is held already may exceed a
-// limit, if an operator forced one or an agent came back with its tasks; then nothing more of it is offered.
+// Checks quota limits. After an allocation, the offered and used resources of each role, including its descendants, are
+// within its limit and those of its ancestors. Existing usage may exceed a limit, after a forced quota update or when
+// an agent returns with tasks; then no more of that resource is offered.
 import { chargesOf } from "../../src/allocator/index.ts";
 import { consumedOf } from "../../src/allocator/quota.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
@@ -9,7 +9,7 @@ import { type Check, checkOf } from "./check.ts";
 
 const check: Check = checkOf("quota-limits");
 
-/** @param state after the entry, in which nothing followed the offers */
+/** @param state the state after the entry; checked only if the entry's last event made offers */
 export function checkQuotaLimits({ allocator }: ClusterState, { index, events }: HistoryEntry): void {
   const last = events.at(-1);
   if (last?.kind !== "OffersMade") return;

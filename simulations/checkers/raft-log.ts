@@ -1,5 +1,5 @@
-// What Raft promises of its members' logs (Raft paper, figure 3): one leader a term, no committed entry ever changes,
-// each leader has all that was committed before it, equal entries have equal pasts, equal indexes give equal states.
+// Checks Raft's safety properties (Raft paper, figure 3): Election Safety, Leader Completeness, Log Matching and State
+// Machine Safety, and that committed entries never change.
 import type { LogIndex } from "../../src/kernel/ids.ts";
 import type { Entry, RaftNode, RaftStatus } from "../../src/raft/index.ts";
 import type { Life } from "../../src/simulation/virtual/event-loop.ts";
@@ -15,14 +15,14 @@ const checkBound: Check = checkOf("bounded");
 interface Leader {
   readonly member: string;
   readonly life: Life;
-  /** What was committed anywhere when it was first seen to lead. */
+  /** The highest committed index when this leader was first observed. */
   readonly committedThen: number;
 }
 
 interface Seen {
   readonly life: Life;
   commit: number;
-  /** The term in which it led when it was last looked at. */
+  /** The term that it was leading at the last observation. */
   ledTerm: number | null;
 }
 
@@ -32,7 +32,7 @@ interface Written {
 }
 
 export class RaftLog {
-  /** The newest index that any member has called committed. */
+  /** The highest index that any member has reported as committed. */
   highest = 0;
   readonly quorum = new RaftQuorum();
   readonly #committed = new Map<number, { readonly term: number; readonly payload: Uint8Array }>();
@@ -40,21 +40,21 @@ export class RaftLog {
   readonly #seen = new Map<string, Seen>();
   readonly #written = new Map<string, Written>();
   readonly #digests = new Map<number, number>();
-  /** By member and index, the entry last handed to its disk. */
+  /** The entry most recently written, by member and index. */
   readonly #sizes = new Map<string, Map<number, { readonly term: number; readonly bytes: number }>>();
   readonly #uncommittedBytesMax: number;
 
-  /** @param uncommittedBytesMax that a leader may take in its term and not have committed */
+  /** @param uncommittedBytesMax limit on a leader's uncommitted entries of its own term */
   constructor(uncommittedBytesMax: number) {
     this.#uncommittedBytesMax = uncommittedBytesMax;
   }
 
-  /** Terms that had a leader. */
+  /** Number of terms that had a leader. */
   terms(): number {
     return this.#leaders.size;
   }
 
-  /** Looks at a member after something happened to it. */
+  /** Checks a member after an event. */
   observe(life: Life, node: RaftNode): void {
     const status = node.status();
     if (status.role === "leader") {
@@ -81,7 +81,10 @@ export class RaftLog {
     this.highest = Math.max(this.highest, commit);
   }
 
-  /** A member hands entries to its disk. @param termBefore of the entry before the first one; null if it is not known any more */
+  /**
+   * Checks entries that a member writes to disk. @param termBefore term of the preceding entry; null if it was
+   * compacted
+   */
   written(member: string, entries: readonly Entry[], termBefore: number | null): void {
     const sizes = this.#sizes.get(member) ?? new Map();
     this.#sizes.set(member, sizes);
@@ -93,7 +96,7 @@ export class RaftLog {
       else {
         const isUnknown = termBefore === null || known.termBefore === null;
         const same = (isUnknown || known.termBefore === termBefore) && sameBytes(known.payload, payload);
-        checkMatching(same, "two entries of one index and term differ, or what is before them", () => ({
+        checkMatching(same, "entries with the same index and term differ in payload or preceding term", () => ({
           member,
           index,
           term,
@@ -105,12 +108,12 @@ export class RaftLog {
     }
   }
 
-  /** A member's state machine is at this index. */
+  /** Checks the digest of a member's state machine at this index. */
   reached(member: string, index: number, digest: number): void {
     const known = this.#digests.get(index);
     if (known === undefined) this.#digests.set(index, digest);
     else
-      checkState(known === digest, "two members have other states at one index", () => ({
+      checkState(known === digest, "two members have different states at the same index", () => ({
         member,
         index,
         digest,
@@ -127,7 +130,7 @@ export class RaftLog {
     }
     checkBound(
       bytes <= this.#uncommittedBytesMax,
-      "a leader takes more than it may leave uncommitted",
+      "a leader exceeds the limit on uncommitted bytes",
       () => ({
         self,
         term,
@@ -137,7 +140,9 @@ export class RaftLog {
     );
   }
 
-  /** Section 5.4.2: a leader counts copies of entries of its own term only; what is older is committed with them. */
+  /**
+   * Section 5.4.2: a leader counts replicas only for entries of its own term; older entries are committed indirectly.
+   */
   #checkRule({ self, term, role, commit }: RaftStatus, termOfEntry: number): void {
     if (role !== "leader") return;
     checkCommitted(termOfEntry === term, "a leader commits by counting an entry of an earlier term", () => ({
@@ -164,7 +169,7 @@ export class RaftLog {
       return;
     }
     this.#leaders.set(term, { member: self, life, committedThen: this.highest });
-    checkLeader(last >= this.highest, "a leader lacks what was committed before it", () => ({
+    checkLeader(last >= this.highest, "a leader is missing previously committed entries", () => ({
       term,
       self,
       last,

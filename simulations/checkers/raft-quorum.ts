@@ -1,14 +1,14 @@
-// What is called committed is on the disks of a majority, and of both majorities while the membership is joint; and the
-// membership in force follows from the log alone. Watched from below, at the disks, and not from what members say.
+// Checks that committed entries are durable on a majority (on both majorities during joint consensus), and that the log
+// alone determines the membership. Durability is observed at the disks, not taken from the members.
 import type { Entry, Membership, RaftStatus } from "../../src/raft/index.ts";
 import { type Check, checkOf } from "./check.ts";
 
 const checkHeld: Check = checkOf("held-by-a-quorum");
 const checkSame: Check = checkOf("same-membership");
 
-/** What one member's disk holds for certain. */
+/** The durable log of one member. */
 interface Held {
-  /** All up to here is covered by a snapshot. */
+  /** The last index covered by a snapshot. */
   base: number;
   last: number;
   readonly terms: Map<number, number>;
@@ -19,7 +19,7 @@ export class RaftQuorum {
   readonly #memberships = new Map<number, string>();
   #checked = 0;
 
-  /** An append of a member has become durable. */
+  /** Records that an append is durable. */
   durable(member: string, entries: readonly Entry[]): void {
     const held = this.#of(member);
     for (const { index, term } of entries) {
@@ -28,13 +28,13 @@ export class RaftQuorum {
     }
   }
 
-  /** A member's log begins after a snapshot, which is durable. */
+  /** Records that a durable snapshot covers the member's log up to this index. */
   covered(member: string, index: number): void {
     const held = this.#of(member);
     held.base = Math.max(held.base, index);
   }
 
-  /** A leader says that its commit index is there. @param term of the entry */
+  /** Checks a leader's commit index. @param term the term of the entry at that index */
   committed({ self, commit, membership }: RaftStatus, term: number): void {
     if (commit <= this.#checked) return;
     this.#checked = commit;
@@ -42,7 +42,7 @@ export class RaftQuorum {
     const groups = [membership.voters, membership.outgoing].filter((group) => group.length > 0);
     for (const group of groups) {
       const holders = group.filter(has);
-      checkHeld(holders.length * 2 > group.length, "committed is what no majority holds", () => ({
+      checkHeld(holders.length * 2 > group.length, "a committed entry is not durable on a majority", () => ({
         self,
         term,
         commit,
@@ -52,13 +52,13 @@ export class RaftQuorum {
     }
   }
 
-  /** A member whose whole log is committed says which membership is in force; one that joins does not know it yet. */
+  /** Checks the membership of a member whose whole log is committed. A joining member has none yet. */
   settled({ self, commit, membership }: RaftStatus): void {
     if (membership.voters.length === 0) return;
     const text = textOf(membership);
     const known = this.#memberships.get(commit) ?? text;
     this.#memberships.set(commit, known);
-    checkSame(known === text, "two members have other memberships at one index", () => ({
+    checkSame(known === text, "two members have different memberships at the same index", () => ({
       self,
       commit,
       known,

@@ -1,5 +1,5 @@
-// What members say to each other, watched on the wire: no member votes for two candidates in one term, and no frame is
-// larger than what bounds it.
+// Inspects Raft messages on the wire: no member votes for two candidates in one term, and no frame exceeds the size
+// limit.
 import type { MemberId } from "../../src/kernel/ids.ts";
 import { decodeMessage } from "../../src/raft/peers/codec.ts";
 import { type Check, checkOf } from "./check.ts";
@@ -7,7 +7,7 @@ import { type Check, checkOf } from "./check.ts";
 const checkVote: Check = checkOf("one-vote-a-term");
 const checkSize: Check = checkOf("bounded");
 
-/** Kind of a vote's answer on the wire (src/raft/peers/codec.ts). */
+/** Wire type of a vote response (see the Raft message codec). */
 const VOTE_REPLY = 19;
 
 export class RaftWire {
@@ -18,9 +18,9 @@ export class RaftWire {
     this.#frameBytesMax = frameBytesMax;
   }
 
-  /** A frame of one connection between members has arrived. @returns "vote" if somebody has voted with it */
+  /** Inspects a frame delivered between two members. @returns "vote" if it grants a vote */
   arrived(from: string, to: string, frame: Uint8Array): "vote" | "other" {
-    checkSize(frame.length <= this.#frameBytesMax, "a frame is larger than its bound", () => ({
+    checkSize(frame.length <= this.#frameBytesMax, "a frame exceeds the size limit", () => ({
       from,
       to,
       bytes: frame.length,

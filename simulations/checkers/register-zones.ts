@@ -1,6 +1,6 @@
-// Linearizability of a register whose writes all have values of their own, decided at once (Gibbons and Korach 1997,
-// "Testing shared memories"): a write and the reads of its value stand together in any order there is, so it is enough
-// to compare the spans of time that such groups need. The general search is in linearizability.ts.
+// A fast linearizability check for a register whose writes have unique values (Gibbons and Korach 1997, "Testing shared
+// memories"). A write and its reads are adjacent in any linearization, so it suffices to compare the time intervals
+// (zones) of these groups. The general search is in linearizability.ts.
 import type { Operation } from "./linearizability.ts";
 import type { RegisterInput } from "./linearizability-models.ts";
 
@@ -9,9 +9,9 @@ type RegisterOperation = Operation<RegisterInput<number>, number | null>;
 /** A write and the reads of its value. */
 interface Group {
   readonly key: string;
-  /** Null for what the register holds at first. */
+  /** Null for the initial value. */
   readonly value: number | null;
-  /** Of the write. */
+  /** Call time of the write. */
   readonly callAt: number;
   firstReturn: number;
   lastCall: number;
@@ -23,7 +23,7 @@ export interface Disorder {
   readonly operations: readonly RegisterOperation[];
 }
 
-/** Null if the history of each key is linearizable. Values of one key's writes must differ. */
+/** Returns null if every key's history is linearizable. The writes to one key must have unique values. */
 export function findDisorder(history: readonly RegisterOperation[]): Disorder | null {
   const byKey = new Map<string, Map<number | null, Group>>();
   for (const operation of history)
@@ -64,11 +64,11 @@ function addWrite(
   groups.set(value, { key, value, callAt, firstReturn, lastCall: callAt, isRead: false });
 }
 
-/** @returns what is wrong with the read whatever the others are */
+/** @returns the reason if the read is invalid by itself */
 function addRead(groups: Map<number | null, Group>, { callAt, answer }: RegisterOperation): string | null {
   if (answer === null) return null;
   const group = groups.get(answer.output);
-  if (group === undefined) return "a value is read that nobody wrote, or whose write was refused";
+  if (group === undefined) return "a read returned a value that was never written or whose write was rejected";
   if (answer.returnAt < group.callAt) return "a value is read before it is written";
   group.isRead = true;
   group.firstReturn = Math.min(group.firstReturn, answer.returnAt);
@@ -76,7 +76,10 @@ function addRead(groups: Map<number | null, Group>, { callAt, answer }: Register
   return null;
 }
 
-/** Two groups that cannot both be in order. One whose first return is before its last call fills the span between. */
+/**
+ * Finds two groups whose zones conflict. A group whose first response precedes its last call occupies the whole
+ * interval between them.
+ */
 function conflict(groups: readonly Group[]): readonly [Group, Group] | null {
   const full = groups.filter(({ firstReturn, lastCall }) => firstReturn < lastCall);
   full.sort((a, b) => a.firstReturn - b.firstReturn);
@@ -100,5 +103,5 @@ function disorderOf(history: readonly RegisterOperation[], pair: readonly [Group
     if (key !== pair[0].key) return false;
     return values.includes(input.kind === "write" ? input.value : (answer?.output ?? null));
   });
-  return { why: "the operations on two values cannot be put in order", operations };
+  return { why: "the operations on two values cannot be linearized", operations };
 }

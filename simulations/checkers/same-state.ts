@@ -1,5 +1,5 @@
-// Invariant 3: the same log gives the same state on every machine. The committed log is replayed from its beginning into
-// a state of the checker's own, and the members, with the snapshots and restarts in their past, are compared with it.
+// Invariant 3: the same log produces the same state on every machine. The checker replays the committed log from the
+// start and compares the result with each member, whatever snapshots and restarts the member has been through.
 import type { HistoryEntry, Master } from "../../src/master/types.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import type { ClusterState } from "../../src/state/model.ts";
@@ -10,17 +10,17 @@ const check: Check = checkOf("same-state");
 
 export class SameState {
   readonly state: ClusterState = createClusterState();
-  /** Of the newest entry that is in the state. */
+  /** Index of the last applied entry. */
   index = 0;
-  /** Comparisons made; a run that makes none proves nothing. */
+  /** Number of comparisons made. A run without any proves nothing. */
   comparisons = 0;
   readonly #interval: number;
   readonly #digests = new Map<number, string>();
-  /** By member, the events at which it was found equal: at the same number there is nothing new to compare. */
+  /** The event count at each member's last comparison, to avoid repeating it. */
   readonly #compared = new WeakMap<Master, number>();
   #cached: { readonly events: number; readonly digest: string } | null = null;
 
-  /** @param interval entries between the snapshots of which the members record digests */
+  /** @param interval number of entries between the snapshots for which members record digests */
   constructor(interval: number) {
     this.#interval = interval;
   }
@@ -35,8 +35,8 @@ export class SameState {
   }
 
   /**
-   * A member whose state has as many events as this one has the same state, unless it leads, or believes so, and is
-   * ahead of what is committed. False if there was nothing to compare.
+   * A member with the same event count must have the same state, except for a leader that has applied uncommitted
+   * entries. Returns false if no comparison was possible.
    */
   compare(member: string, master: Master): boolean {
     const state = master.state();
@@ -61,7 +61,7 @@ export class SameState {
     return this.#cached.digest;
   }
 
-  /** The state is about to go beyond an index at which members take snapshots. */
+  /** Saves the digest before the state moves past a snapshot index. */
   #keepDigest(next: number): void {
     const boundary = Math.floor((next - 1) / this.#interval) * this.#interval;
     if (boundary > 0 && boundary >= this.index && !this.#digests.has(boundary)) {
@@ -82,8 +82,8 @@ export class SameState {
 }
 
 /**
- * As the digest has it: Maps and lists count in their order, fields do not, nor do amounts of resources (a role's are
- * sorted in a snapshot), nor whether a status is bytes or the same in characters.
+ * The same equality as the digest's. Order matters in Maps and arrays, but not among fields or resource amounts (a
+ * snapshot sorts a role's amounts). A status as bytes equals the same status as a string.
  */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return a !== 0 || Object.is(a, b);
@@ -98,7 +98,7 @@ function isSame(a: unknown, b: unknown): boolean {
   return sameFields(a as Fields, b as Fields);
 }
 
-/** A status is bytes until a checkpoint makes a text of it, a character for each byte. */
+/** A checkpoint converts a status from bytes to a Latin-1 string. */
 function isEncodedAs(text: string, { buffer, byteOffset, byteLength }: Uint8Array): boolean {
   return text === Buffer.from(buffer, byteOffset, byteLength).toString("latin1");
 }
@@ -123,19 +123,19 @@ function sameElements(a: readonly unknown[], b: readonly unknown[]): boolean {
   return true;
 }
 
-/** Numbers by name. */
+/** True for a map from names to numbers. */
 function isAmounts(map: ReadonlyMap<unknown, unknown>): boolean {
   for (const [key, value] of map) return typeof key === "string" && typeof value === "number";
   return false;
 }
 
-/** Both are of one size. */
+/** The maps must have the same size. */
 function sameAmounts(a: ReadonlyMap<unknown, unknown>, b: ReadonlyMap<unknown, unknown>): boolean {
   for (const [key, value] of a) if (!Object.is(value, b.get(key))) return false;
   return true;
 }
 
-/** Both are of one size. */
+/** The maps must have the same size. */
 function sameItems(a: ReadonlyMap<unknown, unknown>, b: ReadonlyMap<unknown, unknown>): boolean {
   const keys = b.keys();
   const values = b.values();
@@ -145,7 +145,7 @@ function sameItems(a: ReadonlyMap<unknown, unknown>, b: ReadonlyMap<unknown, unk
   return true;
 }
 
-/** The paths of the smallest parts that differ, and both values there. */
+/** Lists the paths of the innermost differences, with both values. */
 function differences(a: unknown, b: unknown, path = ""): readonly string[] {
   if (isSame(a, b)) return [];
   const one = partsOf(a);

@@ -1,5 +1,5 @@
-// What the services promise whatever dies meanwhile: an instance is in the store before anything of it runs, it never runs twice, and
-// in the end there runs what is wanted, and nothing else.
+// Checks the services framework under faults: an instance is persisted in the store before it runs, and never runs
+// twice.
 import { instanceIdOf } from "../../src/frameworks/services/core/tasks.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
@@ -9,9 +9,9 @@ const check: Check = checkOf("services");
 const INSTANCE_KEY = "instance/";
 
 export class ServiceInstances {
-  /** All that were ever in the store. */
+  /** Ids of all instances that were ever in the store. */
   readonly #kept = new Set<string>();
-  /** The newest container of each instance. */
+  /** The latest container of each instance. */
   readonly #containers = new Map<string, SimContainer>();
 
   get started(): number {
@@ -29,7 +29,7 @@ export class ServiceInstances {
   containerStarted(container: SimContainer): void {
     const { taskId, machine } = container;
     const id = instanceIdOf(taskId) ?? "";
-    check(this.#kept.has(id), "an instance runs that was never kept", () => ({ taskId, machine }));
+    check(this.#kept.has(id), "an instance runs that was never persisted", () => ({ taskId, machine }));
     const other = this.#containers.get(id);
     check(other === undefined || !isRunning(other), "an instance runs twice", () => ({
       ...{ taskId, machine },

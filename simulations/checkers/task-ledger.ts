@@ -1,5 +1,5 @@
-// What really happened to each task: what was asked for, what the log says, what ran, what its framework was told. The
-// checkers of invariants 2 and 5 read it; it checks nothing by itself.
+// Records the ground truth for each task: requests, log entries, containers, and the updates that its framework
+// received. The checkers of invariants 2 and 5 read it.
 import type { TaskStatus } from "../../src/contract/types.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
@@ -10,26 +10,28 @@ import { isTerminal } from "../../src/state/statuses.ts";
 export interface TaskFacts {
   readonly frameworkId: string;
   readonly taskId: string;
-  /** Index of the entry with its launch. */
+  /** Index of the entry that launched it. */
   launchedAt: number | null;
   refused: boolean;
-  /** By its framework, or because its agent is to be drained. */
+  /** A kill was requested by its framework or by draining its agent. */
   killAsked: boolean;
-  /** All tasks of its group, if it is in one. */
+  /** All tasks of its task group, if any. */
   group: readonly TaskFacts[];
-  /** Its ACCEPT was sent more than once, so that the framework may be told that its offers are invalid. */
+  /** Its ACCEPT was sent more than once, so the framework may get an invalid-offers error. */
   repeated: boolean;
   readonly containers: SimContainer[];
   lostPower: boolean;
-  /** The master has said that it is over, which is told once only: reconciliation tells it later. */
+  /**
+   * The master generated its terminal status. That is sent only once; later the framework learns it by reconciliation.
+   */
   endedByMaster: boolean;
-  /** The log says that it has ended, be it before its framework has been told. */
+  /** The log shows a terminal state, which the framework may not have received yet. */
   hasEnded: boolean;
-  /** State by uuid, of the agent's updates in the log. */
+  /** The state of each of the agent's updates in the log, by UUID. */
   readonly updates: Map<string, string>;
-  /** Uuids that the framework has received. */
+  /** UUIDs of the updates that the framework has received. */
   readonly received: Set<string>;
-  /** The state in which the framework knows it to have ended. */
+  /** The terminal state that the framework received. */
   ended: { readonly state: string; readonly uuid: string | null } | null;
 }
 
@@ -97,7 +99,7 @@ export class TaskLedger {
   }
 }
 
-/** Its end was asked for, or that of its group, or one of its group has failed or has not started. */
+/** True if a kill was requested for the task or its group, or if a task of its group failed or did not start. */
 export function mayBeKilled({ killAsked, group }: TaskFacts): boolean {
   return killAsked || group.some((each) => each.killAsked || !endsWell(each));
 }
@@ -112,7 +114,9 @@ function updated(facts: TaskFacts, { status: { uuid, state }, latestState }: Tas
   else if (isTerminal(state)) facts.endedByMaster = true;
 }
 
-/** An agent came back without it: the master says that it is over. Of one that it brings, the agent says so itself. */
+/**
+ * If an agent reregisters without the task, the master generates the terminal status. Otherwise the agent reports it.
+ */
 function recovered(facts: TaskFacts, { state }: LoggedStatus): void {
   if (ENDED_WITHOUT_AGENT.has(state)) facts.endedByMaster = true;
 }
@@ -142,7 +146,7 @@ export function hexOf(bytes: Uint8Array | undefined): string | null {
   return bytes === undefined ? null : Buffer.from(bytes).toString("hex");
 }
 
-/** Short enough to be a fact of a failure. */
+/** Summarizes a status for a failure report. */
 export function describeStatus(status: TaskStatus): Readonly<Record<string, unknown>> {
   const { state, reason, message, source } = status;
   return { taskId: status.task_id.value, state, reason, message, source, uuid: hexOf(status.uuid) };

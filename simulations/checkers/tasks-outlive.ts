@@ -1,5 +1,5 @@
-// Invariant 5: tasks outlive the agent process and every master. A container ends by itself, because somebody asked for
-// its end, or with its machine; what it came to reaches its framework, is true, and is never taken back.
+// Invariant 5: tasks survive restarts of the agent process and of all masters. A container stops only by exiting, by a
+// requested kill, or with its machine. Its terminal state reaches the framework, is accurate, and never changes.
 import type { TaskState, TaskStatus } from "../../src/contract/types.ts";
 import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
@@ -15,16 +15,18 @@ export function checkSignal(ledger: TaskLedger, container: SimContainer): void {
     mayBeKilled(ledger.of(frameworkId, taskId)) ||
     ledger.isRemoved(frameworkId) ||
     ledger.tornDown.has(frameworkId);
-  check(asked, "a container is killed and nobody asked for it", () => ({ frameworkId, taskId, machine }));
+  check(asked, "a container was killed without a kill request", () => ({ frameworkId, taskId, machine }));
 }
 
-/** The agent cleans up only what has ended. */
+/** The agent may remove only containers that have exited. */
 export function checkRemoval(container: SimContainer): void {
   const { frameworkId, taskId, machine, waitStatus } = container;
   check(waitStatus !== null, "a running container is removed", () => ({ frameworkId, taskId, machine }));
 }
 
-/** A framework has received an update. @param knowsPartitions TASK_LOST means more than one thing to others */
+/**
+ * Checks an update that a framework received. @param isPartitionAware without PARTITION_AWARE, TASK_LOST is ambiguous
+ */
 export function checkStatus(
   ledger: TaskLedger,
   frameworkId: string,
@@ -35,7 +37,7 @@ export function checkStatus(
   const uuid = hexOf(status.uuid);
   const told = () => ({ frameworkId, ended: facts.ended, told: describeStatus(status) });
   if (uuid !== null) {
-    check(facts.updates.has(uuid), "an update is told that is not committed", told);
+    check(facts.updates.has(uuid), "a framework received an uncommitted update", told);
     facts.received.add(uuid);
   }
   if (facts.launchedAt === null && status.reason === "REASON_RECONCILIATION") return;
@@ -43,13 +45,13 @@ export function checkStatus(
   if (isForgotten(status)) {
     if (facts.endedByMaster) facts.ended ??= { state: status.state, uuid };
     const known = facts.ended !== null || ledger.isRemoved(frameworkId);
-    check(known, "the cluster forgot a task whose end its framework does not know", told);
+    check(known, "the cluster forgot a task before its framework received the terminal state", told);
     return;
   }
   if (facts.ended !== null) {
-    check(isTerminal(status.state), "the end of a task is taken back", told);
+    check(isTerminal(status.state), "a terminal task became non-terminal", told);
     const same = facts.ended.uuid === uuid || uuid === null || facts.ended.uuid === null;
-    check(same && facts.ended.state === status.state, "a task ends a second time in another way", told);
+    check(same && facts.ended.state === status.state, "a task has two different terminal updates", told);
     return;
   }
   const mayComeBack = !knowsPartitions && isUnreachable(status);
@@ -57,8 +59,8 @@ export function checkStatus(
 }
 
 /**
- * Of a task that was unreachable the master tells at once what its agent says, by itself and when it is asked; the
- * agent's own updates follow, from the first that was not acknowledged.
+ * For a task that was unreachable, the master reports the agent's latest state immediately, at reregistration and on
+ * reconciliation. The agent's own updates follow, starting with the first unacknowledged one.
  */
 function isPreview({ uuid, reason, state }: TaskStatus, facts: TaskFacts): boolean {
   if (uuid !== undefined || FORGOTTEN.has(state)) return false;
@@ -70,12 +72,12 @@ function isEndLogged({ endedByMaster, updates }: TaskFacts): boolean {
   return endedByMaster || [...updates.values()].some((state) => isTerminal(state as TaskState));
 }
 
-/** What a framework that does not know partitions is told of a task whose agent is silent. */
+/** The status that a framework without PARTITION_AWARE gets for a task on an unreachable agent. */
 function isUnreachable({ state, unreachable_time }: TaskStatus): boolean {
   return state === "TASK_LOST" && unreachable_time !== undefined;
 }
 
-/** Of an ACCEPT that was sent twice the second one comes too late; that says nothing of the task. */
+/** The error for a duplicate ACCEPT says nothing about the task itself. */
 function isAboutTheCall(status: TaskStatus, facts: TaskFacts): boolean {
   const { reason } = status;
   return facts.repeated && reason !== undefined && ABOUT_THE_CALL.has(reason);
@@ -87,7 +89,7 @@ const ABOUT_THE_CALL: ReadonlySet<string> = new Set([
   "REASON_TASK_GROUP_INVALID",
 ]);
 
-/** Reconciliation knows nothing of a task whose end has been acknowledged, or that never was. */
+/** Reconciliation does not know a task whose terminal update was acknowledged, or that never existed. */
 function isForgotten(status: TaskStatus): boolean {
   if (status.unreachable_time !== undefined) return false;
   return status.reason === "REASON_RECONCILIATION" && FORGOTTEN.has(status.state);
@@ -95,7 +97,7 @@ function isForgotten(status: TaskStatus): boolean {
 
 const FORGOTTEN: ReadonlySet<string> = new Set(["TASK_UNKNOWN", "TASK_GONE", "TASK_LOST"]);
 
-/** At the end: every update has arrived, and what the framework believes is what happened. */
+/** Final check: every update was delivered, and each reported terminal state matches the container's outcome. */
 export function checkOutcomes(ledger: TaskLedger): void {
   for (const facts of ledger.tasks.values()) {
     if (facts.launchedAt === null || ledger.isRemoved(facts.frameworkId) || facts.ended === null) continue;
@@ -104,7 +106,7 @@ export function checkOutcomes(ledger: TaskLedger): void {
       const missing = [...facts.updates.keys()].filter((uuid) => !facts.received.has(uuid));
       check(missing.length === 0, "an update was never delivered", summary);
     }
-    check(isTrue(facts), "the reported end is not what happened", summary);
+    check(isTrue(facts), "the reported terminal state does not match the container's outcome", summary);
   }
 }
 

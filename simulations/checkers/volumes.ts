@@ -1,5 +1,5 @@
-// Persistent volumes on agents: one keeps its data as long as it is, no other one of its id gets them, and at rest agents
-// have the volumes that the log says they have.
+// Checks persistent volumes: a volume retains its data while it exists, a later volume with the same id does not
+// inherit the data, and after convergence each agent has exactly the volumes in the log.
 
 import type { AgentMachine } from "../../src/simulation/machines/agent-machine.ts";
 import type { ClusterState } from "../../src/state/model.ts";
@@ -8,9 +8,9 @@ import { type Check, checkOf } from "./check.ts";
 const check: Check = checkOf("volumes");
 
 export class VolumeData {
-  /** Of every volume that was seen to be ready, by machine, agent, path and what tells it from others. */
+  /** The data of every volume seen ready, by machine, agent id, path and creation. */
   readonly #seen = new Map<string, number>();
-  /** The volume that the data were seen in, by machine and data. */
+  /** The volume in which each piece of data was seen, by machine and data. */
   readonly #owners = new Map<string, string>();
 
   look(agents: readonly AgentMachine[]): void {
@@ -26,7 +26,7 @@ export class VolumeData {
       const before = this.#seen.get(key) ?? data;
       const owner = this.#owners.get(`${name} ${data}`) ?? key;
       const isRight = data !== -1 && before === data && owner === key;
-      check(isRight, "a volume has lost its data, or has another one's", () => ({
+      check(isRight, "a volume lost its data or has another volume's data", () => ({
         key,
         before,
         data,
@@ -38,7 +38,7 @@ export class VolumeData {
   }
 }
 
-/** What is missing until the machine has the volumes that the log says it has; null if nothing is. */
+/** Describes how the machine's volumes differ from those in the log. Returns null if they match. */
 export function whyVolumesDiffer({ name, agent, volumes }: AgentMachine, state: ClusterState): string | null {
   const status = agent?.status();
   const records = status?.volumes ?? [];
@@ -49,7 +49,7 @@ export function whyVolumesDiffer({ name, agent, volumes }: AgentMachine, state: 
   if (ready !== namesOf(known)) return `agent ${name} has volumes ${ready}, not ${namesOf(known)}`;
   const paths = records.map(({ path }) => path).sort();
   const folders = [...volumes.folders.keys()].sort();
-  return paths.join() === folders.join() ? null : `agent ${name} has folders ${folders}, not ${paths}`;
+  return paths.join() === folders.join() ? null : `agent ${name} has directories ${folders}, not ${paths}`;
 }
 
 function namesOf(volumes: readonly { role: string; id: string; since: number }[]): string {

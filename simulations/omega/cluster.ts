@@ -1,5 +1,5 @@
-// A master's decisions and their consequences under virtual time, with nothing between it and its frameworks: commands go
-// in, what frameworks are told comes out at once. The code that decides is the master's own.
+// Runs the master's state machine in virtual time, without Raft or a network. Commands are applied directly, and
+// frameworks receive their events immediately.
 import { parse, type Resources } from "../../src/allocator/index.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import {
@@ -22,7 +22,7 @@ import { createClusterState } from "../../src/state/snapshot.ts";
 
 const SETTINGS = { frameworkReconnectMs: 60_000, agentReconnectMs: 75_000 };
 
-/** What is to be done when. */
+/** A scheduled action. */
 interface Plan {
   readonly at: number;
   readonly number: number;
@@ -41,7 +41,7 @@ export class VirtualCluster {
   readonly #plans: Plan[] = [];
   #numbers = 0;
 
-  /** @param optimisticAfterMs null for offers as in Mesos */
+  /** @param optimisticAfterMs null for Mesos' pessimistic offers */
   constructor(optimisticAfterMs: number | null) {
     const policy = policyOf({ optimisticAfterMs });
     this.do({ kind: "lead", memberId: asId("m1"), term: asTerm(1), policy });
@@ -71,7 +71,7 @@ export class VirtualCluster {
       newClusterId: asId("omega"),
       settings: SETTINGS,
     });
-    assert(decision.kind === "accepted", "a command of the experiment is refused", { command: command.kind });
+    assert(decision.kind === "accepted", "a command of the experiment was rejected", { command: command.kind });
     const told: (() => void)[] = [];
     for (const event of decision.events) {
       evolve(this.#state, event, now);
@@ -96,7 +96,7 @@ export class VirtualCluster {
     });
   }
 
-  /** Suppressed at first: it asks for offers when it has something to run. */
+  /** Subscribes with offers suppressed. The framework revives when it has work. */
   subscribe(name: string, listener: Listener): FrameworkId {
     const role = asId<never>(name);
     const decision = this.do({
@@ -144,9 +144,9 @@ export class VirtualCluster {
   }
 }
 
-/** @param text as of `--resources` */
+/** @param text in the syntax of `--resources` */
 export function resources(text: string): Resources {
   const parsed = parse(text);
-  assert(parsed.ok, "resources of the experiment cannot be read", { text });
+  assert(parsed.ok, "the experiment's resources cannot be parsed", { text });
   return parsed.value;
 }

@@ -1,5 +1,5 @@
-// A small version of the experiment: a service framework that decides slowly starves the batch framework under Mesos'
-// offers, and not under optimistic ones.
+// A small version of the Omega experiment: a slow service scheduler starves the batch scheduler with Mesos' offers, but
+// not with optimistic offers.
 import { describe, expect, it } from "vitest";
 import { type Outcome, runOmega } from "./experiment.ts";
 
@@ -7,7 +7,7 @@ function run(optimisticAfterMs: number | null, serviceDecisionMs: number): Outco
   return runOmega({ seed: "1", serviceDecisionMs, optimisticAfterMs, attemptsMax: 500, lengthMs: 1_200_000 });
 }
 
-describe("a batch framework beside a service framework that takes 100 s to decide", () => {
+describe("a batch framework next to a service framework with a decision time of 100 s", () => {
   const slow = { mesos: run(null, 100_000), at: run(0, 100_000), after: run(5_000, 100_000) };
 
   it("abandons jobs under Mesos' offers, and none under optimistic ones", () => {
@@ -22,18 +22,18 @@ describe("a batch framework beside a service framework that takes 100 s to decid
     expect(slow.mesos.batch.meanWaitMs).toBeGreaterThan(10 * slow.after.batch.meanWaitMs);
   });
 
-  it("costs the service framework offers, which is the price", () => {
+  it("makes the service framework lose some offers", () => {
     expect(slow.mesos.service.lostOffers).toBe(0);
     expect(slow.at.service.lostOffers).toBeGreaterThan(0);
   });
 
-  it("is the same every time", () => {
+  it("is deterministic", () => {
     expect(run(0, 100_000)).toEqual(slow.at);
   });
 });
 
-describe("beside one that decides quickly", () => {
-  it("waits as long either way", () => {
+describe("a batch framework next to a fast service framework", () => {
+  it("waits equally long with either kind of offer", () => {
     expect(run(5_000, 100).batch).toEqual(run(null, 100).batch);
   });
 });

@@ -1,6 +1,7 @@
-// Figure 7 of the Omega paper (Schwarzkopf et al., EuroSys 2013): a framework of many short batch jobs beside one of few
-// long service jobs that takes longer and longer to decide. Under pessimistic offers the slow one locks what it is
-// offered while it decides, the fast one gets what ends meanwhile, and gives jobs up; see docs/internals/design.md.
+// Reproduces figure 7 of the Omega paper (Schwarzkopf et al., EuroSys 2013). One framework runs many short batch jobs;
+// another runs a few long service jobs with increasing decision times. With pessimistic offers, the slow framework
+// locks its offers while it decides, so the fast one gets only the resources freed in the meantime and abandons jobs.
+// See docs/internals/design.md.
 import type { Random } from "../../src/kernel/ports.ts";
 import { between, chance, seededRandom } from "../../src/kernel/random.ts";
 import { resources, VirtualCluster } from "./cluster.ts";
@@ -11,9 +12,9 @@ export interface Setting {
   /** `t_job` of the service framework. Milliseconds. */
   readonly serviceDecisionMs: number;
   readonly optimisticAfterMs: number | null;
-  /** After so many a job is abandoned; 1,000 in the paper. */
+  /** Attempts after which a job is abandoned; 1,000 in the paper. */
   readonly attemptsMax: number;
-  /** Of virtual time in which jobs arrive. Milliseconds. */
+  /** The virtual time during which jobs arrive. */
   readonly lengthMs: number;
 }
 
@@ -26,16 +27,16 @@ export interface Figures {
   readonly jobs: number;
   readonly placed: number;
   readonly abandoned: number;
-  /** From arrival until all tasks were placed, of those placed. Milliseconds. */
+  /** Time from a job's arrival until all its tasks are placed. Counts only placed jobs. */
   readonly meanWaitMs: number;
   readonly p90WaitMs: number;
-  /** Offers that somebody else used before it. */
+  /** Offers that another framework used first. */
   readonly lostOffers: number;
 }
 
 const AGENTS = 18;
 const AGENT_RESOURCES = "cpus:8;mem:32768";
-/** The shortest that `--allocation-interval` may be: in the paper offers follow one another at once. */
+/** The minimum `--allocation-interval`. In the paper, offers follow each other without delay. */
 const CYCLE_MS = 50;
 const TASK_DECISION_MS = 5;
 const BATCH_DECISION_MS = 100;
@@ -86,7 +87,7 @@ function arrive(
   });
 }
 
-/** Most jobs are of small tasks; one in five is of tasks that want half an agent. */
+/** Most jobs have small tasks; one in five has tasks that need half an agent. */
 function batchJob(random: Random, arrivedAt: number): Job {
   const isLarge = chance(random, 1 / 5);
   return {

@@ -1,5 +1,5 @@
-// `npm run omega`: the Omega paper's figure 7 under Mesos' offers and under optimistic ones, as a table, and as a drawing in
-// docs/images. The same seed gives the same figures; nothing in it is measured by a clock.
+// `npm run omega`: reproduces figure 7 of the Omega paper with pessimistic and optimistic offers. Prints a table and
+// writes a chart to docs/images. The results depend only on the seeds.
 import { writeFileSync } from "node:fs";
 import { type Outcome, runOmega } from "./experiment.ts";
 import { type Curve, type Point, svgOf } from "./plot.ts";
@@ -20,7 +20,7 @@ function main(): void {
   const curves: Curve[] = [];
   print(
     "offers",
-    "service decides in",
+    "service decision",
     "batch wait",
     "p90",
     "abandoned",

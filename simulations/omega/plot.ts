@@ -1,5 +1,4 @@
-// The outcome of the sweep as a drawing: two plots side by side over the service framework's decision time, both axes of
-// the first logarithmic.
+// Renders the results as two SVG plots over the service framework's decision time. The first is log-log.
 
 export interface Curve {
   readonly name: string;
@@ -18,7 +17,7 @@ export interface Point {
 interface Axis {
   readonly title: string;
   readonly ticks: readonly (readonly [value: number, label: string])[];
-  /** From 0 at the lower end to 1. */
+  /** Maps a value to its position on the axis, from 0 to 1. */
   readonly place: (value: number) => number;
 }
 
@@ -27,7 +26,7 @@ const LEFT = [70, 480] as const;
 const TOP = 50;
 const SIZE = { width: 840, height: 360 };
 
-/** @param title stands above both */
+/** @param title shown above both plots */
 export function svgOf(title: string, curves: readonly Curve[]): string {
   const decision = logarithmic("decision time of the service framework per job", [
     [100, "0.1 s"],

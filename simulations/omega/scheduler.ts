@@ -1,6 +1,6 @@
-// A framework as in the Omega paper's model of Mesos (Schwarzkopf et al. 2013, sections 3.3 and 4.2): it works on one job
-// at a time, and while it decides it holds all that it was offered. A job that could not be placed whole is tried again
-// with other offers, until it is abandoned.
+// A framework as in the Omega paper's model of Mesos (Schwarzkopf et al. 2013, sections 3.3 and 4.2). It schedules one
+// job at a time and holds all its offers while it decides. A partly placed job is retried with new offers until it is
+// abandoned.
 
 import { contains, type Resources, sum, without } from "../../src/allocator/index.ts";
 import { asId, type FrameworkId, type OfferId, type TaskId } from "../../src/kernel/ids.ts";
@@ -21,9 +21,9 @@ export interface Job {
 export interface SchedulerTally {
   placed: number;
   abandoned: number;
-  /** From a job's arrival until all its tasks were placed. Milliseconds. */
+  /** Time from each job's arrival until all its tasks were placed. */
   readonly waitsMs: number[];
-  /** Offers that others used before it. */
+  /** Offers that another framework used first. */
   lost: number;
 }
 
@@ -61,7 +61,7 @@ export class OmegaScheduler {
     if (event.kind === "rescind" && this.#offers.delete(event.offerId)) this.tally.lost++;
     if (event.kind !== "offers") return;
     for (const { offer } of event.offers) this.#offers.set(offer.id, offer);
-    // Not within the cycle that made them.
+    // Deferred until the allocation cycle has finished.
     this.#cluster.at(this.#cluster.now, () => this.#begin());
   }
 
@@ -92,7 +92,7 @@ export class OmegaScheduler {
     else this.#begin();
   }
 
-  /** Offers of one agent, together. */
+  /** @param offers all offers for one agent */
   #use(job: Job, offers: readonly Offer[]): void {
     const [offer] = offers;
     if (offer === undefined) return;

@@ -1,5 +1,5 @@
-// A machine with a process of the services. All of it is production's own, the SDK too; sockets, clock and randomness are simulated,
-// and there are no health checks over the network.
+// A machine that runs the services framework, with the production code and SDK. Sockets, clock and randomness are
+// simulated; network health checks are disabled.
 
 import type { ProbeResult } from "../../src/frameworks/runtime/lease.ts";
 import { FrameworkRuntime } from "../../src/frameworks/runtime/runtime.ts";
@@ -16,13 +16,13 @@ import type { Life } from "../../src/simulation/virtual/event-loop.ts";
 
 export const STORE_NAME = "marathon";
 const API_PORT = 8080;
-/** After which another process is taken for silent. Milliseconds. */
+/** Timeout for probing the other process. */
 const PROBE_MS = 2_000;
 
 export class ServicesMachine extends Machine {
   #process: FrameworkRuntime<Kept, Services> | null = null;
 
-  /** If it is the active one. */
+  /** Undefined unless this process is the active one. */
   get services(): Services | undefined {
     return this.#process?.core;
   }

@@ -1,16 +1,19 @@
-// From one seed to the parameters of a run of the services: the cluster and its faults are drawn as for any other; the frameworks are
-// two processes of the services, which die more often than not.
+// Derives the parameters of a services run from its seed. The cluster and its faults are those of the cluster world.
+// The frameworks are two services processes, which crash frequently.
 import { pick, seededRandom } from "../../src/kernel/random.ts";
 import { type SimOptions, swarmOptions } from "../options.ts";
 
-/** Ticks in which a healed cluster has to run what is wanted: what comes back late is found at the next question. */
+/**
+ * Ticks within which a healed cluster must reach the desired state. Instances that return late are found only by the
+ * next reconciliation.
+ */
 const CONVERGENCE_TICKS_MAX = 120_000;
 export const SERVICES_TICKS = 6_000;
 
 export function servicesSwarm(seed: string, ticks: number): SimOptions {
   const options = swarmOptions(seed, ticks);
   const random = seededRandom(`services ${seed}`);
-  // The end of that one comes after all is healed.
+  // Excluded because this fault can end after the cluster has been healed.
   const { "agent-misconfigured": _, ...faultEveryMs } = options.faultEveryMs;
   const outages = [
     { low: 50, high: 2_000 },

@@ -1,5 +1,5 @@
-// Somebody who deploys apps: new ones, more and fewer instances, other versions, their end. What is not answered is asked for again, in
-// the same words, until it is done; so it is known at every moment what shall run.
+// A user that creates, scales, upgrades and removes apps. It retries each request until it is acknowledged, so the
+// desired state is always known.
 import { changeApp, defaultSettings, remove } from "../../src/frameworks/services/definitions/index.ts";
 import type { Services } from "../../src/frameworks/services/parts.ts";
 import type { Random } from "../../src/kernel/ports.ts";
@@ -12,7 +12,7 @@ import type { ServicesMachine } from "./machine.ts";
 
 export interface WantedApp {
   readonly instances: number;
-  /** Of what it runs: another one is an upgrade. */
+  /** Changing it triggers an upgrade. */
   readonly release: number;
 }
 
@@ -26,18 +26,18 @@ export interface UserParts {
 const IDS = ["/shop/web", "/shop/cart", "/mail"];
 const INSTANCES_MAX = 8;
 const PAUSE_MS: Range = { low: 100, high: 4_000 };
-/** After which it is asked for again. Milliseconds. */
+/** Time before a request is retried. */
 const PATIENCE_MS = 5_000;
-/** Apps run until somebody ends them. Milliseconds. */
+/** Long enough that apps run until they are killed. */
 const FOR_EVER_MS = 1e9;
 
-/** The variable that tells one release of an app from another. */
+/** The environment variable that identifies an app's release. */
 export const RELEASE = "RELEASE";
 
 const noPast = { spec: () => undefined, wanted: () => undefined };
 
 export class User {
-  /** What was answered as taken. */
+  /** The acknowledged desired state. */
   readonly wanted = new Map<string, WantedApp>();
   changes = 0;
   readonly #parts: UserParts;
@@ -59,13 +59,13 @@ export class User {
     });
   }
 
-  /** Wants nothing new. */
+  /** Stops making new changes. */
   stop(): void {
     this.#isOver = true;
   }
 
   whyNotDone(): string | null {
-    return this.#isAsking ? "a change is not answered" : null;
+    return this.#isAsking ? "a change has not been acknowledged" : null;
   }
 
   #draw(id: string): WantedApp | null {
@@ -86,7 +86,7 @@ export class User {
     const active = machines.find(({ services }) => services !== undefined);
     const { life, services } = active ?? {};
     if (life != null && services !== undefined) {
-      // In the name of its process: one that is stopped or dead answers nothing.
+      // Runs as part of the services process, so that a paused or dead process does not respond.
       loop.schedule(0, life, () => {
         this.#change(services, id, app, force).then(
           (isTaken) => {
@@ -112,7 +112,7 @@ export class User {
   async #change(services: Services, id: string, app: WantedApp | null, force: boolean): Promise<boolean> {
     if (app === null) {
       const removed = await services.change(remove("app", id).change, { force });
-      // Gone already, by a request whose answer was lost.
+      // The app may already have been removed by a request whose response was lost.
       return removed.ok || removed.error.kind !== "locked";
     }
     const options = { partial: false, create: true, force };

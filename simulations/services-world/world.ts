@@ -1,5 +1,5 @@
-// The services in a simulated cluster: two processes of them, one of which is active, keep apps running while somebody deploys, and
-// everything fails. Then all is healed, and soon there must run what is wanted, and nothing else.
+// The services world: an active and a standby services process keep apps running while a user deploys and faults are
+// injected. After healing, exactly the desired instances must be running.
 import { describeEvent } from "../../src/debugger/describe.ts";
 import { between, pick, seededRandom } from "../../src/kernel/random.ts";
 import { AgentMachine } from "../../src/simulation/machines/agent-machine.ts";
@@ -29,10 +29,10 @@ import { RELEASE, User } from "./user.ts";
 const TICK_US = TICK_MS * 1_000;
 const FOUNDING_TICKS_MAX = 3_000;
 const LOOK_TICKS = 100;
-/** Of a process of the services. */
+/** Mean interval between pauses of a services process. */
 const PAUSED_EVERY_MS = 10_000;
 const PAUSE_MS: Range = { low: 1_000, high: 15_000 };
-/** What is right stays so for as long. */
+/** How long the desired state must then remain stable. */
 const STAYING_TICKS = 2_000;
 
 export class ServicesWorld {
@@ -92,7 +92,7 @@ export class ServicesWorld {
     return Math.floor(this.loop.now / TICK_US);
   }
 
-  /** Ends the run soon; its result says that it was interrupted. */
+  /** Stops the run soon and marks its result as interrupted. */
   interrupt(): void {
     this.#verdict.interrupt();
   }
@@ -100,7 +100,7 @@ export class ServicesWorld {
   async run(): Promise<RunResult> {
     for (const machine of [...this.masters, ...this.agents, ...this.machines]) machine.start();
     const whyNotFounded = (): string | null => (this.#log.highest > 0 ? null : "nothing is committed");
-    await this.#until(whyNotFounded, FOUNDING_TICKS_MAX, "a cluster without faults is not founded");
+    await this.#until(whyNotFounded, FOUNDING_TICKS_MAX, "the cluster failed to bootstrap without faults");
     this.user.start();
     this.#faults.start();
     this.#pauseSomeTimes();
@@ -112,14 +112,14 @@ export class ServicesWorld {
     await this.#until(
       () => this.#whyNotRight(),
       this.options.convergenceTicks,
-      "there does not run what is wanted",
+      "the services did not reach the desired state",
     );
     await this.#runFor(STAYING_TICKS);
-    await this.#until(() => this.#whyNotRight(), 0, "what ran as it should does no longer");
+    await this.#until(() => this.#whyNotRight(), 0, "the services did not stay in the desired state");
     return this.#result();
   }
 
-  /** Long enough that the other process takes over, and the first goes on as if nothing had happened. */
+  /** The pauses are long enough for the standby to take over before the paused process resumes unaware. */
   #pauseSomeTimes(): void {
     const random = seededRandom(`${this.options.seed} pauses`);
     const pause = (): void => pick(random, this.machines).pause(between(random, PAUSE_MS.low, PAUSE_MS.high));
@@ -133,11 +133,11 @@ export class ServicesWorld {
     const why = this.#operator.whyNotDone() ?? this.user.whyNotDone();
     if (why !== null) return why;
     const [deployment] = state.deployments.values();
-    if (deployment !== undefined) return `a deployment goes on: ${JSON.stringify(deployment.steps)}`;
+    if (deployment !== undefined) return `a deployment is in progress: ${JSON.stringify(deployment.steps)}`;
     return this.#whyNotWanted() ?? this.#whyNotKept();
   }
 
-  /** What really runs. */
+  /** Compares the running containers with the desired state. */
   #whyNotWanted(): string | null {
     const running = this.agents.flatMap(({ runtime }) => runtime.running());
     let wanted = 0;
@@ -152,7 +152,7 @@ export class ServicesWorld {
     return running.length === wanted ? null : `${running.length - wanted} instances are left over`;
   }
 
-  /** What the masters remember of it. */
+  /** Compares the store and the masters' tasks with the desired state. */
   #whyNotKept(): string | null {
     const state = this.masters.find(({ master }) => master?.status().ready === true)?.master?.state();
     if (state === undefined) return "no leader";
@@ -164,7 +164,7 @@ export class ServicesWorld {
     return tasks === wanted ? null : `the masters know ${tasks} tasks, not ${wanted}`;
   }
 
-  /** Runs until nothing is missing any more. @param ticks after which it is a failure */
+  /** Runs until `whyNot` returns null. @param ticks the timeout */
   async #until(whyNot: () => string | null, ticks: number, message: string): Promise<void> {
     const limit = this.tick() + ticks;
     for (let why = whyNot(); why !== null && !this.#verdict.isOver(); why = whyNot()) {

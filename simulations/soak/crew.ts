@@ -1,20 +1,20 @@
-// The threads of a soak. Each has one seed at a time; one that is busy with a seed for too long is ended and replaced:
-// a loop that never ends is a finding like any other.
+// The soak test's worker threads. Each runs one seed at a time. A worker that exceeds the timeout is replaced, and its
+// seed counts as failed.
 import { Worker } from "node:worker_threads";
 import { swarmOptions } from "../options.ts";
 import type { Report, Task } from "./run.ts";
 
-/** A seed that takes longer hangs. */
+/** A seed that takes longer is assumed to hang. */
 const SEED_MS_MAX = 600_000;
 
 export interface CrewOptions {
   readonly threads: number;
-  /** Null when there is nothing more to do. */
+  /** Returns null when there is no more work. */
   nextTask(): Task | null;
   done(report: Report): void;
 }
 
-/** Resolves when there are no more tasks and all that were given out are done. */
+/** Resolves when all tasks have finished. */
 export async function runCrew(options: CrewOptions): Promise<void> {
   await Promise.all(Array.from({ length: options.threads }, () => runThread(options)));
 }
@@ -32,7 +32,7 @@ async function runThread({ nextTask, done }: CrewOptions): Promise<void> {
   await worker?.terminate();
 }
 
-/** A thread that does not answer or has died is a failure of the seed. */
+/** A worker that times out or dies fails the seed. */
 function runOn(worker: Worker, task: Task): Promise<Report & { readonly threadIsLost?: true }> {
   return new Promise((resolve) => {
     const settle = (report: Report & { readonly threadIsLost?: true }): void => {
@@ -41,9 +41,9 @@ function runOn(worker: Worker, task: Task): Promise<Report & { readonly threadIs
       resolve(report);
     };
     const lost = (message: string): void => settle({ ...failed(task, message), threadIsLost: true });
-    const timer = setTimeout(() => lost("the run does not end"), SEED_MS_MAX);
-    const onError = (error: unknown): void => lost(`the run ended its thread: ${String(error)}`);
-    const onExit = (code: number): void => lost(`the run ended its thread with code ${code}`);
+    const timer = setTimeout(() => lost("the run timed out"), SEED_MS_MAX);
+    const onError = (error: unknown): void => lost(`the worker thread crashed: ${String(error)}`);
+    const onExit = (code: number): void => lost(`the worker thread exited with code ${code}`);
     worker.on("message", settle).on("error", onError).on("exit", onExit);
     worker.postMessage(task);
   });

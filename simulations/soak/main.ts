@@ -1,5 +1,5 @@
-// `npm run sim:soak`: seeds on all cores, for some minutes, for so many seeds, or until Ctrl-C. What fails is kept in
-// simulations/seeds, and the next seed is run.
+// `npm run sim:soak`: runs seeds on all cores until a time limit, a seed count or Ctrl-C. Failing seeds are saved in
+// simulations/seeds, and the run continues.
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -9,17 +9,17 @@ import type { Report, Task } from "./run.ts";
 import { keepSeed } from "./seed-files.ts";
 
 const HELP = `Usage: npm run sim:soak -- [options]
-  --minutes N   stop after so many minutes of real time (default: only when told to, by Ctrl-C)
+  --minutes N   stop after N minutes of real time (default: run until Ctrl-C)
   --seeds N     run exactly N different seeds
-  --from S      the first seed, a whole number; the others follow it (default: drawn)
-  --ticks N     ticks of faults in each run (default: drawn by the seed)
-  --threads N   (default: as many as there are cores)
-  --resume F    keep what is done in this file, and go on from there if it exists
-  --help        this`;
+  --from S      first seed, an integer; the others are consecutive (default: random)
+  --ticks N     length of each run's fault phase (default: derived from the seed)
+  --threads N   number of worker threads (default: one per core)
+  --resume F    save progress in this file, and resume from it if it exists
+  --help        show this help`;
 
-/** How often a line of progress is printed, and the file of --resume written. */
+/** Interval for printing progress and saving the --resume file. */
 const REPORT_EVERY_MS = 10_000;
-/** Seeds that are drawn leave room for as many as anybody will run after them. */
+/** The default seed count; effectively unlimited. */
 const DRAWN_SEEDS_MAX = 2 ** 40;
 
 interface Arguments {
@@ -36,7 +36,7 @@ class Soak {
   readonly #progress: Progress;
   readonly #startedMs = performance.now();
   readonly #realMsBefore: number;
-  /** The next offset to give out. */
+  /** The next seed offset to assign. */
   #next: number;
   #stopped = false;
   #reportedMs = performance.now();
@@ -52,11 +52,11 @@ class Soak {
   async run(): Promise<number> {
     const { threads, minutes } = this.#given;
     const { from, commit } = this.#progress;
-    console.log(`seeds from ${from} on ${threads} threads, commit ${commit}; Ctrl-C ends it`);
+    console.log(`seeds from ${from} on ${threads} threads, commit ${commit}; press Ctrl-C to stop`);
     const stop = (): void => {
       if (this.#stopped) process.exit(130);
       this.#stopped = true;
-      console.log("ends with the seeds that are under way; once more ends it at once");
+      console.log("finishing the running seeds; press Ctrl-C again to exit immediately");
     };
     process.on("SIGINT", stop);
     process.on("SIGTERM", stop);
@@ -82,7 +82,7 @@ class Soak {
     if (report.failure !== null) {
       const { checker, message, tick } = report.failure;
       console.log(`FAILED seed ${report.seed}: ${checker}: ${message}, tick ${tick}`);
-      console.log(`  kept in ${keepSeed(report, commit)}`);
+      console.log(`  saved in ${keepSeed(report, commit)}`);
       console.log(`  npm run sim -- --seed ${report.seed} --ticks ${report.ticks}`);
     }
     if (performance.now() - this.#reportedMs < REPORT_EVERY_MS) return;

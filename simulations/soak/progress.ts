@@ -1,13 +1,13 @@
-// What a soak has done so far, in a file if it is to be resumed.
+// The progress of a soak test, which can be saved to a file and resumed.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Report } from "./run.ts";
 
 export interface Progress {
   readonly commit: string;
-  /** The first seed, and how many are to be run from there on; seeds that were drawn have no first one. */
+  /** The first seed and the number of seeds to run. */
   readonly from: string;
   readonly seeds: number;
-  /** Offsets that are done: all below `done`, and these. */
+  /** The finished offsets are all those below `done`, plus those in `ahead`. */
   done: number;
   readonly ahead: Set<number>;
   virtualMs: number;
@@ -28,7 +28,7 @@ export function newProgress(commit: string, from: bigint, seeds: number): Progre
   };
 }
 
-/** One more seed is done. @param offset from the first seed */
+/** Records a finished seed. @param offset relative to the first seed */
 export function noteDone(progress: Progress, offset: number, { seed, virtualMs, failure }: Report): void {
   progress.ahead.add(offset);
   while (progress.ahead.delete(progress.done)) progress.done += 1;
@@ -46,7 +46,7 @@ export function saveProgress(path: string, progress: Progress): void {
   renameSync(`${path}.new`, path);
 }
 
-/** @returns null if there is no such file */
+/** @returns null if the file does not exist */
 export function loadProgress(path: string): Progress | null {
   if (!existsSync(path)) return null;
   const found = JSON.parse(readFileSync(path, "utf8")) as Progress & { ahead: number[] };

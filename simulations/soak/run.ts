@@ -1,8 +1,8 @@
-// One seed from its beginning to its end, and what is to be said about it: what soak workers send to their parent.
+// Runs one seed and builds the report that a soak worker sends to its parent.
 import { swarmOptions, TICK_MS } from "../options.ts";
 import { World } from "../world.ts";
 
-/** A seed and the ticks of faults; null for as many as the seed draws. */
+/** A seed and the length of its fault phase. Null derives the length from the seed. */
 export interface Task {
   readonly seed: string;
   readonly ticks: number | null;
@@ -14,7 +14,7 @@ export interface Report {
   readonly virtualMs: number;
   readonly events: number;
   readonly hash: string;
-  /** Null for a run that came right. */
+  /** Null if the run passed. */
   readonly failure: { readonly checker: string; readonly message: string; readonly tick: number } | null;
 }
 

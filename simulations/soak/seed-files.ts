@@ -1,4 +1,4 @@
-// Seeds that have failed once, a small file each in simulations/seeds: `npm test` runs them for ever.
+// Reads and writes the regression seeds in simulations/seeds, which `npm test` runs.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "./run.ts";
@@ -12,7 +12,7 @@ export interface SeedFile {
   readonly commit: string;
   readonly checker: string;
   readonly message: string;
-  /** What it was, when that is known. */
+  /** The root cause, if known. */
   readonly cause?: string;
 }
 

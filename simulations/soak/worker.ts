@@ -1,4 +1,4 @@
-// A thread of the soak: runs the seeds that its parent sends, one after the other.
+// A soak worker thread: runs the seeds that its parent sends, one at a time.
 import { parentPort } from "node:worker_threads";
 import { runSeed, type Task } from "./run.ts";
 

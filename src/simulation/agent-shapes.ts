@@ -1,33 +1,33 @@
-// The agents that whoever tests wants: how many, how large, how slow.
+// Expands the `agents` option into one hardware description per agent.
 import type { Attribute, Resource } from "../contract/types.ts";
 import type { AgentParts } from "./machines/agent-machine.ts";
-import type { AgentShape } from "./types.ts";
+import type { AgentSpec } from "./types.ts";
 
-/** What a machine is made of. */
+/** The resources, attributes and speed of one agent. */
 export interface Hardware extends Pick<AgentParts, "info" | "gpus"> {
   readonly slowness: number;
 }
 
 const AGENTS_MAX = 20_000;
 
-/** One for each agent. @throws Error that says what is wrong */
-export function hardwareOf(agents: number | readonly AgentShape[]): readonly Hardware[] {
+/** Returns one entry per agent. @throws Error if a count or amount is invalid */
+export function hardwareOf(agents: number | readonly AgentSpec[]): readonly Hardware[] {
   const shapes = typeof agents === "number" ? [{ count: agents }] : agents;
   const all = shapes.flatMap((shape) => {
     const { count = 1 } = shape;
     if (!Number.isInteger(count) || count < 0 || count > AGENTS_MAX)
-      throw new Error(`"agents" must be a whole number up to ${AGENTS_MAX}, not ${count}`);
+      throw new Error(`"agents" must be an integer from 0 to ${AGENTS_MAX}, got ${count}`);
     return Array.from({ length: count }, () => hardware(shape));
   });
   if (all.length > AGENTS_MAX)
-    throw new Error(`"agents" are ${all.length}, which is more than ${AGENTS_MAX}`);
+    throw new Error(`"agents" describes ${all.length} agents; the maximum is ${AGENTS_MAX}`);
   return all;
 }
 
-function hardware(shape: AgentShape): Hardware {
+function hardware(shape: AgentSpec): Hardware {
   const { cpus = 4, mem = 8_192, disk = 100_000, gpus = 0, ports = [31_000, 32_000], slowness = 1 } = shape;
   for (const [name, amount] of Object.entries({ cpus, mem, disk, gpus, slowness }))
-    if (!(amount >= 0)) throw new Error(`an agent's "${name}" must be a number from 0 up, not ${amount}`);
+    if (!(amount >= 0)) throw new Error(`an agent's "${name}" must be a non-negative number, got ${amount}`);
   const [begin, end] = ports;
   const resources: readonly Resource[] = [
     ...scalars({ cpus, mem, disk, gpus }),
@@ -45,11 +45,11 @@ function scalars(amounts: Readonly<Record<string, number>>): readonly Resource[]
   return given.map(([name, value]) => ({ name, type: "SCALAR", scalar: { value } }));
 }
 
-function attributesOf({ attributes = {} }: AgentShape): readonly Attribute[] {
+function attributesOf({ attributes = {} }: AgentSpec): readonly Attribute[] {
   return Object.entries(attributes).map(([name, value]) => ({ name, type: "TEXT", text: { value } }));
 }
 
-function domainOf({ region, zone }: AgentShape): Pick<Hardware["info"], "domain"> {
+function domainOf({ region, zone }: AgentSpec): Pick<Hardware["info"], "domain"> {
   if (region === undefined && zone === undefined) return {};
   const fault_domain = { region: { name: region ?? "region" }, zone: { name: zone ?? "zone" } };
   return { domain: { fault_domain } };

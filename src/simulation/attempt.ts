@@ -1,4 +1,4 @@
-// One run of a test in a cluster of its own, from the founding to the test's end.
+// Runs a test once in a fresh cluster, from bootstrap until the test returns.
 import { uuidFrom } from "../kernel/random.ts";
 import { hardwareOf } from "./agent-shapes.ts";
 import { type HappenedFault, SimulatedCluster, TEST } from "./cluster.ts";
@@ -11,22 +11,22 @@ export interface AttemptParts {
   readonly seed: string;
   readonly options: SimulationOptions;
   readonly test: Test;
-  /** Whether a planned fault happens. @param run counted from 1 @param number in that run's plan */
+  /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly happens: (run: number, number: number) => boolean;
 }
 
 export interface Attempt {
   readonly report: SimulationReport;
-  /** What the test threw, or anything of its schedulers that nobody caught; undefined if all went well. */
+  /** The error thrown by the test, or an uncaught error of a scheduler. Undefined if the test passed. */
   readonly failure: { readonly error: unknown } | undefined;
   readonly faults: readonly HappenedFault[];
-  /** What it used of the real world. */
+  /** The real (not simulated) I/O that the test used. */
   readonly used: readonly string[];
   readonly world: ClusterWorld;
 }
 
 const FOUNDING_MS_MAX = 300_000;
-/** Of virtual time, after which a test waits for something that does not come. */
+/** In virtual time. A test that runs longer is assumed to hang. */
 const TEST_MS_MAX = 30 * 86_400_000;
 
 export async function attempt({ seed, options, test, happens }: AttemptParts): Promise<Attempt> {
@@ -53,7 +53,7 @@ export async function attempt({ seed, options, test, happens }: AttemptParts): P
     });
     await world.run(world.loop.now + TEST_MS_MAX * 1_000);
     if (failure === undefined && world.loop.now >= TEST_MS_MAX * 1_000)
-      failed(new Error("the test has waited for 30 days of virtual time for something that does not come"));
+      failed(new Error("the test did not finish within 30 days of virtual time"));
   }
   signal?.removeEventListener("abort", giveUp);
   for (const each of world.processes.values()) each.leave();
@@ -63,14 +63,14 @@ export async function attempt({ seed, options, test, happens }: AttemptParts): P
   };
 }
 
-/** A test begins with a cluster that is whole. */
+/** Runs until a leader is elected and every agent has registered. */
 async function found(world: ClusterWorld, isOver: () => boolean): Promise<void> {
   const isWhole = (): boolean => {
     const agents = world.leader()?.master?.state().agents;
     return agents !== undefined && agents.size === world.agents.length;
   };
   while (!isOver() && !isWhole()) {
-    if (world.loop.now >= FOUNDING_MS_MAX * 1_000) throw new Error("the simulated cluster does not come up");
+    if (world.loop.now >= FOUNDING_MS_MAX * 1_000) throw new Error("the simulated cluster failed to start");
     await world.run(world.loop.now + 100_000);
   }
 }

@@ -1,4 +1,4 @@
-// The simulated cluster in the hands of whoever tests.
+// Implements the `Cluster` handle that a test receives.
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -11,33 +11,33 @@ import type {
   Cluster,
   Fault,
   RunOptions,
-  ShownAgent,
-  ShownContainer,
-  ShownFramework,
-  ShownOffer,
-  ShownTask,
+  AgentView,
+  ContainerView,
+  FrameworkView,
+  OfferView,
+  TaskView,
   SimulatedConnection,
-  Span,
+  Duration,
   UntilOptions,
 } from "./types.ts";
 import type { ClusterWorld } from "./world.ts";
 
-/** One that has happened, for whoever looks for those that matter. */
+/** A fault that was injected, with the position that identifies it during shrinking. */
 export interface HappenedFault extends PlannedFault {
-  /** Of its run, counted from 1. */
+  /** The call of `run` or `until` that planned it, counted from 1. */
   readonly run: number;
-  /** In the plan of that run. */
+  /** Position in that run's plan. */
   readonly number: number;
 }
 
 export interface ClusterParts {
   readonly world: ClusterWorld;
   readonly seed: string;
-  /** Whether a planned fault happens. @param run counted from 1 @param number in that run's plan */
+  /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly happens: (run: number, number: number) => boolean;
 }
 
-/** The process of the test itself, and of the schedulers that it makes. */
+/** Name of the process that runs the test and the schedulers that it creates directly. */
 export const TEST = "test";
 const SCHEDULER = "scheduler";
 const UNTIL_MS = 600_000;
@@ -45,7 +45,7 @@ const LOOK_MS = 100;
 
 export class SimulatedCluster implements Cluster {
   readonly seed: string;
-  /** In the order in which they began. */
+  /** In order of injection. */
   readonly faults: HappenedFault[] = [];
   readonly #world: ClusterWorld;
   readonly #happens: ClusterParts["happens"];
@@ -75,7 +75,7 @@ export class SimulatedCluster implements Cluster {
     { name = SCHEDULER }: { readonly name?: string } = {},
   ): Promise<void> {
     if (this.#world.processes.has(name))
-      throw new Error(`there is a scheduler "${name}" already: give another name`);
+      throw new Error(`a scheduler named "${name}" already exists: choose another name`);
     this.#starts.set(name, start);
     await this.#startNow(name, start);
   }
@@ -86,8 +86,8 @@ export class SimulatedCluster implements Cluster {
     await process.enter(async () => start(connection));
   }
 
-  async run(span: Span, { faults = [] }: RunOptions = {}): Promise<void> {
-    const runMs = msOf(span, "the length of a run");
+  async run(span: Duration, { faults = [] }: RunOptions = {}): Promise<void> {
+    const runMs = msOf(span, "the duration of a run");
     this.#plan(faults, runMs);
     await this.#wait(runMs);
   }
@@ -99,7 +99,7 @@ export class SimulatedCluster implements Cluster {
     const withinMs = msOf(within, '"within"');
     this.#plan(faults, withinMs);
     for (let leftMs = withinMs; !condition(); leftMs -= LOOK_MS) {
-      if (leftMs <= 0) throw new Error(`it has not come to be within ${spanText(withinMs)}: ${condition}`);
+      if (leftMs <= 0) throw new Error(`the condition was not met within ${spanText(withinMs)}: ${condition}`);
       await this.#wait(LOOK_MS);
     }
   }
@@ -108,25 +108,25 @@ export class SimulatedCluster implements Cluster {
     return Math.round((this.#world.loop.now - this.#bornUs) / 1_000);
   }
 
-  tasks(like: Partial<ShownTask> = {}): readonly ShownTask[] {
+  tasks(like: Partial<TaskView> = {}): readonly TaskView[] {
     return matching(tasksIn(this.#state()), like);
   }
 
-  containers(like: Partial<ShownContainer> = {}): readonly ShownContainer[] {
+  containers(like: Partial<ContainerView> = {}): readonly ContainerView[] {
     const running = this.#world.agents.flatMap(({ runtime }) => runtime.running());
     const ofTasks = running.filter(({ taskId, spec }) => taskId !== "" && spec.inside === undefined);
     return matching(ofTasks.map(shownContainer), like);
   }
 
-  agents(like: Partial<ShownAgent> = {}): readonly ShownAgent[] {
+  agents(like: Partial<AgentView> = {}): readonly AgentView[] {
     return matching(agentsIn(this.#state()), like);
   }
 
-  frameworks(like: Partial<ShownFramework> = {}): readonly ShownFramework[] {
+  frameworks(like: Partial<FrameworkView> = {}): readonly FrameworkView[] {
     return matching(frameworksIn(this.#state()), like);
   }
 
-  offers(like: Partial<ShownOffer> = {}): readonly ShownOffer[] {
+  offers(like: Partial<OfferView> = {}): readonly OfferView[] {
     return matching(offersIn(this.#state()), like);
   }
 
@@ -147,7 +147,7 @@ export class SimulatedCluster implements Cluster {
 
   #state(): ClusterState {
     const state = this.#world.furthest().master?.state();
-    if (state === undefined) throw new Error("no master is up at this moment");
+    if (state === undefined) throw new Error("no master is running");
     return state;
   }
 
@@ -170,7 +170,7 @@ export class SimulatedCluster implements Cluster {
     });
   }
 
-  /** The test counts as one where it has started none. */
+  /** If the test has started no scheduler process, the test process counts as the scheduler. */
   #schedulers(): readonly string[] {
     const started = [...this.#starts.keys()];
     return started.length > 0 ? started : [TEST];
@@ -179,9 +179,9 @@ export class SimulatedCluster implements Cluster {
   #killScheduler(name: string): () => void {
     const start = this.#starts.get(name);
     if (start === undefined)
-      throw new Error('"scheduler dies" is for schedulers that cluster.start() has started');
+      throw new Error('"scheduler dies" requires a scheduler that was started with cluster.start()');
     this.#world.processes.get(name)?.end();
-    // Of several such faults at once the first to be over starts it.
+    // When such faults overlap, the first one to end restarts the scheduler.
     return () => {
       if (this.#world.processes.get(name)?.life.alive !== true) void this.#startNow(name, start);
     };

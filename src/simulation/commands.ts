@@ -1,19 +1,19 @@
-// What the commands of tasks do in a simulation, where nothing is executed.
+// Determines how a task's command behaves. A simulation executes nothing.
 import type { ContainerSpec } from "../agents/runtime.ts";
 import { spanOf } from "../kernel/spans.ts";
 import { msOf } from "./spans.ts";
-import type { StartingTask, TaskConduct } from "./types.ts";
+import type { StartingTask, TaskBehavior } from "./types.ts";
 import { COMMAND_VARIABLES, type Conduct, conductFromEnvironment } from "./virtual/sim-runtime.ts";
 
-/** Undefined for a task that does what its command says. */
-export type Conductor = (task: StartingTask) => TaskConduct | undefined;
+/** Returns undefined to derive the behavior from the task's command. */
+export type Conductor = (task: StartingTask) => TaskBehavior | undefined;
 
 const UNTIL_KILLED: Conduct = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, termMs: 0 };
 
 export function conductOf(agent: string, spec: ContainerSpec, conductor: Conductor): Conduct {
   const { environment, argv, inside } = spec;
   const [shell, flag, line = ""] = argv;
-  // A check of a task that runs.
+  // A command check inside a running task succeeds immediately.
   if (inside !== undefined) return { ...UNTIL_KILLED, runMs: 0 };
   const command = shell === "/bin/sh" && flag === "-c" ? line : argv.join(" ");
   const given = conductor({
@@ -26,14 +26,14 @@ export function conductOf(agent: string, spec: ContainerSpec, conductor: Conduct
   return conductOfLine(command);
 }
 
-function conductGiven({ runsFor, exitCode = 0, stopsAfter = 0 }: TaskConduct): Conduct {
+function conductGiven({ runsFor, exitCode = 0, stopsAfter = 0 }: TaskBehavior): Conduct {
   const runMs = runsFor === undefined ? UNTIL_KILLED.runMs : msOf(runsFor, '"runsFor" of a task');
   return { runMs, exitCode, termMs: msOf(stopsAfter, '"stopsAfter" of a task') };
 }
 
 const STEP = /^(?:exec )?(?:(sleep) (\d+(?:\.\d+)?)([smhd]?)|(exit) (\d+)|(true|false|echo\b.*|:))$/;
 
-/** `sleep 30; exit 1` does that; whatever holds another word is a program that runs until it is killed. */
+/** Interprets simple commands such as `sleep 30; exit 1`. Any other command runs until it is killed. */
 function conductOfLine(line: string): Conduct {
   let runMs = 0;
   let exitCode = 0;

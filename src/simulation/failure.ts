@@ -1,4 +1,4 @@
-// What a failing simulation says: the test's own error first, then how it comes again and where its log is.
+// Reports a failed simulation: the test's error, how to reproduce it, and where the master's log was written.
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -10,18 +10,19 @@ import { LOG_DIRECTORY } from "./machines/master-machine.ts";
 
 export interface FailureFacts {
   readonly attempt: Attempt;
-  /** How many faults there were before the list was made shorter. */
+  /** Number of faults before shrinking. */
   readonly faultsBefore: number;
-  /** Nobody who looked for longer would find a shorter list, or nobody is to look. */
+  /** Shrinking finished or was disabled, so more time would not shorten the list. */
   readonly isShortest: boolean;
-  /** The same seed did not give the same run. */
+  /** The same seed produced a different run. */
   readonly differs: boolean;
   readonly logFolder: string;
 }
 
 /**
- * The log of the master that knows most, as a master's data directory.
- * @param wanted where to, in place of an earlier run's; a new folder if left out, or if somebody else's files are there
+ * Writes the log of the most up-to-date master as a master data directory, replacing the log of an earlier run.
+ * @param requested the target; a temporary directory is used if it is undefined or contains an unrelated `log`
+ * directory
  */
 export async function writeLog({ world, report }: Attempt, wanted: string | undefined): Promise<string> {
   const folder =
@@ -36,7 +37,7 @@ export async function writeLog({ world, report }: Attempt, wanted: string | unde
   return folder;
 }
 
-/** A project may have a folder of that name for something else. */
+/** A project may already have a `log` directory with unrelated files. */
 async function holdsOthers(folder: string): Promise<boolean> {
   const names = await readdir(folder).catch((): string[] => []);
   return names.length > 0 && !names.includes(HARD_STATE_FILE_NAME);
@@ -46,7 +47,7 @@ function fileName(seed: string): string {
   return seed.replace(/[^\w-]+/g, "-").slice(0, 40);
 }
 
-/** The same error with more to say, so that test runners show its difference of values as ever. */
+/** Appends the report to the original error, so that test runners still show their diff of values. */
 export function explained(facts: FailureFacts): Error {
   const { error } = facts.attempt.failure ?? {};
   const explanation = `\n\n${explanationOf(facts)}`;
@@ -75,17 +76,17 @@ function explanationOf({ attempt, faultsBefore, isShortest, differs, logFolder }
     runs.length > 1 || run > 1 ? `  in run ${run}:` : [],
     ...faults.filter((fault) => fault.run === run).map((fault) => `  ${faultText(fault)},`),
   ]);
-  const shorter = faultsBefore > faults.length ? `, of ${faultsBefore}` : "";
+  const shorter = faultsBefore > faults.length ? ` (shrunk from ${faultsBefore})` : "";
   return [
     `simulation: seed ${JSON.stringify(report.seed)}, ${countText(faults.length)}${shorter}`,
     ...lists.flat(),
     ...(isShortest || faults.length < 2 ? [] : [LONGER]),
     ...(differs ? [differenceText(used)] : []),
-    `what the masters did: npx tepui log cat ${logFolder}`,
+    `master log: npx tepui log cat ${logFolder}`,
   ].join("\n");
 }
 
-const LONGER = 'fewer faults may do: simulate({ shrinkFor: "1 minute" }) looks for them for longer';
+const LONGER = 'shrinking timed out; allow more time with simulate({ shrinkFor: "1 minute" })';
 
 function countText(faults: number): string {
   return faults === 1 ? "1 fault" : `${faults === 0 ? "no" : faults} faults`;
@@ -94,7 +95,7 @@ function countText(faults: number): string {
 function differenceText(used: readonly string[]): string {
   const cause =
     used.length === 0
-      ? "something that the test uses is not simulated, or is left over from the run before"
-      : `the test uses what is not simulated: ${used.join(", ")}`;
-  return `the same seed did not give the same run again: ${cause}`;
+      ? "the test uses something that is not simulated, or keeps state between runs"
+      : `the test uses I/O that is not simulated: ${used.join(", ")}`;
+  return `the same seed produced a different run: ${cause}`;
 }

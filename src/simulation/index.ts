@@ -1,25 +1,26 @@
-// `tepui/simulation`: whole clusters in the tests of a scheduler.
+// `tepui/simulation`: test a scheduler against a simulated cluster.
 import { setUpGlobals } from "./process/virtual-globals.ts";
 
+export type { Span, AgentShape, TaskConduct, FaultAt, ShownTask, ShownAgent, ShownFramework, ShownOffer, ShownContainer } from "./deprecated.ts";
 export { simulate } from "./simulate.ts";
 export type {
-  AgentShape,
+  AgentSpec,
   Cluster,
   Fault,
-  FaultAt,
+  FaultSpec,
   FaultName,
   RunOptions,
-  ShownAgent,
-  ShownContainer,
-  ShownFramework,
-  ShownOffer,
-  ShownTask,
+  AgentView,
+  ContainerView,
+  FrameworkView,
+  OfferView,
+  TaskView,
   SimulatedConnection,
   SimulationOptions,
   SimulationReport,
-  Span,
+  Duration,
   StartingTask,
-  TaskConduct,
+  TaskBehavior,
   UntilOptions,
 } from "./types.ts";
 

@@ -1,11 +1,11 @@
-// The log of a simulated master, as it is on its disk.
+// Reads the log from the disk of a simulated master.
 import { type LogEntry, readLog } from "../log/index.ts";
 import { isOwn } from "../raft/index.ts";
 import { decodeEntry, type Entry } from "../state/codec.ts";
 import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
 import { ECHO } from "./virtual/echo-compressor.ts";
 
-/** What a later leader has replaced is left out. */
+/** Omits entries that a later leader overwrote. */
 export async function committedEvents({ disk }: MasterMachine): Promise<readonly Entry[]> {
   const kept: LogEntry[] = [];
   const options = { disk: disk.asItIs(), directory: LOG_DIRECTORY, compressors: [ECHO] };
@@ -20,7 +20,7 @@ export async function committedEvents({ disk }: MasterMachine): Promise<readonly
   });
 }
 
-/** By their paths below a master's data folder. */
+/** Returns the files by path, relative to the master's data directory. */
 export function filesOf({ disk }: MasterMachine): ReadonlyMap<string, Uint8Array> {
   return new Map(disk.paths().map((path) => [path, disk.bytesOf(path) ?? new Uint8Array(0)]));
 }

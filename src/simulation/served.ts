@@ -1,5 +1,5 @@
-// A simulated cluster whose masters listen on this machine, for frameworks in any language: its time goes with the real one, or so many
-// times faster.
+// A simulated cluster whose masters listen on real local ports, for frameworks in any language. Virtual time follows
+// real time, multiplied by a speed factor.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createApi } from "../api/index.ts";
 import type { UiFiles } from "../api/types.ts";
@@ -13,24 +13,24 @@ import type { Fault, SimulationOptions } from "./types.ts";
 import { ClusterWorld } from "./world.ts";
 
 export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks"> {
-  /** That of the first master; the others have the next ones. */
+  /** Port of the first master. The others use the following ports. */
   readonly port: number;
-  /** How many times faster than real time; what the machine cannot do it leaves out. */
+  /** Ratio of virtual to real time. The simulation runs slower if the host cannot keep up. */
   readonly speed: number;
   readonly version: string;
   readonly ui?: UiFiles;
-  /** Told of each fault when it begins and when it ends. */
+  /** Called when a fault starts and when it ends. */
   readonly happened: (what: string) => void;
-  /** Something that nobody has caught. */
+  /** Called with uncaught errors. */
   readonly failed: (error: unknown) => void;
 }
 
 const HOST = "127.0.0.1";
-/** Of real time, between two looks at what is due. */
+/** Real time between two advances of virtual time. */
 const SLICE_MS = 5;
-/** Of real time: what is later than that is not made up for. */
+/** The simulation does not catch up on more real time than this. */
 const LATE_MS_MAX = 200;
-/** Of a fault that does not say how long it lasts. */
+/** The run length used to plan a fault that has no explicit duration. */
 const FAULT_WINDOW_MS = 600_000;
 
 export class ServedCluster {
@@ -40,7 +40,7 @@ export class ServedCluster {
   readonly #world: ClusterWorld;
   readonly #speed: number;
   #isClosed = false;
-  /** Why a master could not listen. */
+  /** Set if a master failed to listen. */
   #refusal: Error | undefined;
   #faults = 0;
   #over: Promise<void> = Promise.resolve();
@@ -58,7 +58,7 @@ export class ServedCluster {
     this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
   }
 
-  /** Resolves when the cluster has a leader. @throws Error if a port is taken */
+  /** Resolves when the cluster has a leader. @throws Error if a port is in use */
   async start(): Promise<void> {
     this.#world.start();
     this.#over = this.#go();
@@ -69,12 +69,12 @@ export class ServedCluster {
     throw this.#refusal;
   }
 
-  /** It begins now. @throws Error if there is no such fault */
+  /** Injects a fault now. @throws Error if the fault is unknown */
   begin(fault: Fault): void {
     const given = typeof fault === "string" ? { fault } : fault;
     const seed = `${this.seed} ${++this.#faults}`;
     const killScheduler = (name: string): never => {
-      throw new Error(`"${name}" does not run inside of the simulation: end its process yourself`);
+      throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
     };
     const cluster = { world: this.#world, schedulers: () => [], killScheduler };
     for (const planned of planFaults([{ ...given, at: 0 }], FAULT_WINDOW_MS, seed))

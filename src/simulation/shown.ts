@@ -1,16 +1,16 @@
-// The cluster as whoever tests sees it at a moment: what the masters know, and what really runs.
+// Builds the views of tasks, agents, frameworks, offers and containers that a test can query.
 import { scalarOf } from "../allocator/resources.ts";
 import { agentView, executorView, frameworkEventView, taskView } from "../api/operator/views.ts";
 import { taskInfoOf } from "../contract/encoded.ts";
 import type { MasterResponseGetState } from "../contract/types.ts";
 import type { AgentId } from "../kernel/ids.ts";
 import type { Agent, ClusterState, Framework, Task } from "../state/model.ts";
-import type { ShownAgent, ShownContainer, ShownFramework, ShownOffer, ShownTask } from "./types.ts";
+import type { AgentView, ContainerView, FrameworkView, OfferView, TaskView } from "./types.ts";
 import type { SimContainer } from "./virtual/sim-runtime.ts";
 
 const THOUSANDTHS = 1_000;
 
-export function tasksIn(state: ClusterState): readonly ShownTask[] {
+export function tasksIn(state: ClusterState): readonly TaskView[] {
   const frameworks = [...state.frameworks.values(), ...state.completedFrameworks.values()];
   return frameworks.flatMap((framework) =>
     [...framework.tasks.values(), ...framework.unreachableTasks.values(), ...framework.completedTasks].map(
@@ -19,7 +19,7 @@ export function tasksIn(state: ClusterState): readonly ShownTask[] {
   );
 }
 
-function shownTask(task: Task, framework: Framework, state: ClusterState): ShownTask {
+function shownTask(task: Task, framework: Framework, state: ClusterState): TaskView {
   return {
     id: task.id,
     name: taskInfoOf(task.wire, task.role).name,
@@ -30,34 +30,34 @@ function shownTask(task: Task, framework: Framework, state: ClusterState): Shown
   };
 }
 
-function amountsIn({ resources }: Pick<Task, "resources">): Pick<ShownTask, "cpus" | "mem"> {
+function amountsIn({ resources }: Pick<Task, "resources">): Pick<TaskView, "cpus" | "mem"> {
   return { cpus: scalarOf(resources, "cpus") / THOUSANDTHS, mem: scalarOf(resources, "mem") / THOUSANDTHS };
 }
 
-/** Its id where the masters have forgotten it. */
+/** Falls back to the id if the agent has been removed. */
 function hostOf({ agents }: ClusterState, id: AgentId): string {
   return agents.get(id)?.spec.hostname ?? id;
 }
 
-/** In the order of their numbers: a1, a2, … */
-export function agentsIn(state: ClusterState): readonly ShownAgent[] {
+/** Sorted by number: a1, a2, … */
+export function agentsIn(state: ClusterState): readonly AgentView[] {
   const shown = [...state.agents.values()].map(({ id, spec, connection }: Agent) => ({
     name: spec.hostname,
     id,
     state: connection.kind,
     ...amountsIn(spec),
   }));
-  const numberOf = ({ name }: ShownAgent): number => Number(name.slice(1));
+  const numberOf = ({ name }: AgentView): number => Number(name.slice(1));
   return shown.sort((a, b) => numberOf(a) - numberOf(b));
 }
 
-export function frameworksIn(state: ClusterState): readonly ShownFramework[] {
+export function frameworksIn(state: ClusterState): readonly FrameworkView[] {
   return [...state.frameworks.values(), ...state.completedFrameworks.values()].map(
     ({ id, spec, connection }) => ({ id, name: spec.name, state: connection.kind }),
   );
 }
 
-export function offersIn(state: ClusterState): readonly ShownOffer[] {
+export function offersIn(state: ClusterState): readonly OfferView[] {
   return [...state.offers.values()].map((offer) => ({
     id: offer.id,
     framework: state.frameworks.get(offer.frameworkId)?.spec.name ?? offer.frameworkId,
@@ -67,11 +67,11 @@ export function offersIn(state: ClusterState): readonly ShownOffer[] {
   }));
 }
 
-export function shownContainer({ taskId, frameworkId, machine }: SimContainer): ShownContainer {
+export function shownContainer({ taskId, frameworkId, machine }: SimContainer): ContainerView {
   return { task: taskId, framework: frameworkId, agent: machine };
 }
 
-/** What GET_STATE answers, but for what is used and offered of each agent. */
+/** The GET_STATE response, without each agent's allocated and offered resources. */
 export function wholeState({
   frameworks,
   completedFrameworks,
@@ -101,7 +101,7 @@ export function wholeState({
   };
 }
 
-/** Those that have all that is asked for. */
+/** Returns the items that match every defined field of the filter. */
 export function matching<Item extends object>(
   items: readonly Item[],
   wanted: Partial<Item>,

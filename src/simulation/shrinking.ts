@@ -1,7 +1,7 @@
-// Out of the faults of a failing run those without which it does not fail, by running it again with some of them: with none, with each
-// alone, for one is mostly enough, and then without many at once, without few (delta debugging, Zeller and Hildebrandt 2002).
+// Minimizes the faults of a failing run. Tries no fault, then each fault alone (one usually suffices), then removes
+// ever smaller chunks (delta debugging, Zeller and Hildebrandt 2002).
 
-/** @param fails whether it still fails with these alone; undefined: enough was tried */
+/** @param fails whether the run still fails with only these items; undefined stops the search */
 export async function shrink<Item>(
   all: readonly Item[],
   fails: (some: readonly Item[]) => Promise<boolean | undefined>,

@@ -1,4 +1,4 @@
-// Runs a test in a simulated cluster; where it fails, again and again for the shortest list of faults with which it still does.
+// Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
 import { type Attempt, attempt, drawSeed, type Test } from "./attempt.ts";
 import type { HappenedFault } from "./cluster.ts";
 import { explained, writeLog } from "./failure.ts";
@@ -8,19 +8,25 @@ import { shrink } from "./shrinking.ts";
 import { msOf } from "./spans.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 
-/** Of real time. */
+/** In real time. */
 const SHRINK_MS = 3_000;
 
 /**
- * Runs the test with a cluster of its own, in virtual time: masters and agents are the real ones, machines, network, disks and
- * clocks are simulated. What the test and its schedulers wait for takes no real time.
- * @throws what the test throws, or its schedulers and nobody catches, with the seed and the faults that lead to it
+ * Runs a test against its own simulated cluster, in virtual time. Masters and agents run production code; machines,
+ * network, disks and clocks are simulated. Timers in the test and its schedulers take no real time. The test starts
+ * once a leader is elected and all agents have registered.
+ *
+ * If the test fails, it is rerun with fewer faults (see `shrinkFor`), so it must not keep state between runs.
+ * @param options the cluster's size and the seed
+ * @param test receives the cluster; may be async
+ * @returns the seed, the trace hash and the elapsed virtual time
+ * @throws the test's error, or a scheduler's uncaught error, with the seed and the faults appended to its message
  */
 export async function simulate(
   options: SimulationOptions,
   test: (cluster: Cluster) => unknown,
 ): Promise<SimulationReport> {
-  if (processHere() !== undefined) throw new Error("simulate() was called inside of a simulation");
+  if (processHere() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
   const seed = String(options.seed ?? drawSeed());
   return withoutOtherListeners(async () => {
     const first = await attempt({ seed, options, test, happens: () => true });
@@ -29,13 +35,13 @@ export async function simulate(
   });
 }
 
-/** Why a run fails. */
+/** Shrinks and reports a failed run. */
 class Inquiry {
   readonly #seed: string;
   readonly #options: SimulationOptions;
   readonly #test: Test;
   readonly #first: Attempt;
-  /** The newest that failed. */
+  /** The most recent failing attempt. */
   #failing: Attempt;
 
   constructor(seed: string, options: SimulationOptions, test: Test, first: Attempt) {
@@ -47,7 +53,7 @@ class Inquiry {
   }
 
   async explain(): Promise<Error> {
-    const { shrinkFor = SHRINK_MS, signal, logFolder } = this.#options;
+    const { shrinkFor = SHRINK_MS, signal } = this.#options;
     const { faults } = this.#first;
     const lookMs = msOf(shrinkFor, '"shrinkFor"');
     const until = performance.now() + lookMs;
@@ -59,11 +65,11 @@ class Inquiry {
       isShortest = differs || (await this.#shrink(until));
     }
     const attempt = this.#failing;
-    const folder = await writeLog(attempt, logFolder);
+    const folder = await writeLog(attempt, this.#options.logDir ?? this.#options.logFolder);
     return explained({ attempt, differs, isShortest, faultsBefore: faults.length, logFolder: folder });
   }
 
-  /** False if there was no time to look for the shortest list. */
+  /** Returns false if shrinking timed out. */
   async #shrink(until: number): Promise<boolean> {
     let hadTime = true;
     await shrink(this.#first.faults, async (some) => {

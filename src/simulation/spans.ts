@@ -1,16 +1,16 @@
-// Lengths of virtual time, as whoever tests says them.
+// Parses and formats durations of virtual time.
 import { spanOf } from "../kernel/spans.ts";
-import type { Span } from "./types.ts";
+import type { Duration } from "./types.ts";
 
-/** Milliseconds. @throws Error that says how it is written */
-export function msOf(span: Span, what: string): number {
+/** Returns milliseconds. @throws Error that describes the syntax */
+export function msOf(span: Duration, what: string): number {
   const ms = typeof span === "number" ? span : spanOf(span.trim());
   if (ms === null || !(ms >= 0) || !Number.isFinite(ms))
-    throw new Error(`${what} is "${span}": write "10 minutes", "1m 30s" or a number of milliseconds`);
+    throw new Error(`${what} is not a valid duration: "${span}"; use "10 minutes", "1m 30s" or a number of milliseconds`);
   return ms;
 }
 
-/** To the millisecond, in a form that `msOf` reads: `3m 12.5s`. */
+/** Formats with millisecond precision, in a form that `durationToMs` accepts: `3m 12.5s`. */
 export function spanText(ms: number): string {
   const whole = Math.round(ms);
   const parts = [

@@ -1,228 +1,283 @@
-// What whoever tests gives to a simulation and gets from it.
+// The public types of `tepui/simulation`.
 import type { MasterResponseGetState, TaskState } from "../contract/types.ts";
 import type { Outside } from "../frameworks/sdk/outside.ts";
 
-/** `"10 minutes"`, `"1m 30s"`, `"500 ms"`; a number is milliseconds, as for `setTimeout`. */
-export type Span = string | number;
+/** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
+export type Duration = string | number;
 
+/** Options of `simulate`. */
 export interface SimulationOptions {
-  /** How many; default 3. */
+  /** Number of masters. Default: 3. */
   readonly masters?: number;
-  /** How many, or which; default 3 with 4 CPUs and 8 GB each. */
-  readonly agents?: number | readonly AgentShape[];
-  /** The same seed gives the same run. Default: another one each time, which a failure tells. */
+  /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
+  readonly agents?: number | readonly AgentSpec[];
+  /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */
   readonly seed?: string | number;
   /**
-   * What the commands of tasks do. Nothing is executed: where this says nothing, `sleep 30; exit 1` does that, and any other command
-   * runs until it is killed.
+   * Defines how each task behaves; commands are never executed. If this is omitted or returns undefined, simple
+   * commands such as `sleep 30; exit 1` are interpreted, and any other command runs until it is killed.
    */
-  readonly tasks?: (task: StartingTask) => TaskConduct | undefined;
+  readonly tasks?: (task: StartingTask) => TaskBehavior | undefined;
   /**
-   * How long a failing test may be run again for a shorter list of faults, in real time; default 3 seconds, for test runners give up after
-   * 5. 0: never.
+   * Real time to spend rerunning a failed test to find a minimal list of faults. 0 disables shrinking. Default: 3
+   * seconds, which fits within the 5-second timeout of common test runners.
    */
-  readonly shrinkFor?: Span;
-  /** Where the log of a failing run is written; default: a new folder beside the system's temporary files. */
+  readonly shrinkFor?: Duration;
+  /** Directory that receives the master's log if the test fails. Default: a new temporary directory. */
+  readonly logDir?: string;
+  /** @deprecated Use `logDir`. */
   readonly logFolder?: string;
-  /** Ends the simulation: many test runners have one that tells that the time of a test is up. */
+  /** Aborts the simulation. Pass the test runner's signal to stop when the test times out. */
   readonly signal?: AbortSignal;
 }
 
+/** The result of a simulation that passed. */
 export interface SimulationReport {
+  /** The seed that reproduces the run. */
   readonly seed: string;
-  /** Of all that happened: equal runs have equal ones. */
+  /** Hash of the run's trace. Identical runs have the same hash. */
   readonly hash: string;
-  /** Virtual time that has passed. Milliseconds. */
+  /** Virtual time that the test took, in milliseconds. */
   readonly virtualMs: number;
 }
 
-export interface AgentShape {
-  /** So many of them; default 1. */
+/** Describes a group of identical agents. */
+export interface AgentSpec {
+  /** Number of agents in the group. Default: 1. */
   readonly count?: number;
-  /** Default 4. */
+  /** CPUs per agent. Default: 4. */
   readonly cpus?: number;
-  /** Megabytes; default 8192. */
+  /** Memory per agent, in MB. Default: 8192. */
   readonly mem?: number;
-  /** Megabytes; default 100000. */
+  /** Disk space per agent, in MB. Default: 100000. */
   readonly disk?: number;
+  /** GPUs per agent. Default: 0. */
   readonly gpus?: number;
-  /** First and last; default 31000 to 32000. */
+  /** The port range to offer, inclusive. Default: 31000 to 32000. */
   readonly ports?: readonly [first: number, last: number];
-  /** For offer constraints: `{ rack: "r1" }`. */
+  /** Text attributes, such as `{ rack: "r1" }`. Offer constraints can match on them. */
   readonly attributes?: Readonly<Record<string, string>>;
+  /** Region of the fault domain. An agent with neither `region` nor `zone` has no fault domain. */
   readonly region?: string;
+  /** Zone of the fault domain. */
   readonly zone?: string;
-  /** How many times longer it takes to start a task, and its disk to answer; default 1. */
+  /** Multiplier for the agent's task launch time and disk sync latency. Default: 1. */
   readonly slowness?: number;
 }
 
-/** A task that is about to start, for who decides what it does. */
+/** A task that is about to start, as passed to the `tasks` option. */
 export interface StartingTask {
+  /** Task id. */
   readonly id: string;
-  /** Id of its framework. */
+  /** Framework id. */
   readonly framework: string;
-  /** Host name of its agent. */
+  /** Hostname of the agent. */
   readonly agent: string;
-  /** The line for the shell, or its words. */
+  /** The shell command, or the arguments joined with spaces. */
   readonly command: string;
+  /** The task's environment variables. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
-export interface TaskConduct {
-  /** How long it runs; until somebody kills it if left out. */
-  readonly runsFor?: Span;
-  /** Default 0. */
+/** How a simulated task behaves, as returned by the `tasks` option. */
+export interface TaskBehavior {
+  /** How long the task runs before it exits. Default: until it is killed. */
+  readonly runsFor?: Duration;
+  /** Exit code after `runsFor`. Default: 0. */
   readonly exitCode?: number;
-  /** From SIGTERM to its end; default 0. */
-  readonly stopsAfter?: Span;
+  /** Time from SIGTERM until the task exits. Default: 0. */
+  readonly stopsAfter?: Duration;
 }
 
+/** The faults that a simulation can inject. */
 export type FaultName =
-  /** The leading master's process is killed, and started again. */
+  /** The leading master is killed and later restarted. */
   | "leader dies"
+  /** A master is killed and later restarted. */
   | "master dies"
-  /** A minority of the masters, and some of the others, are cut off from the rest. */
+  /** A minority of the masters, with some agents and schedulers, is partitioned from the rest. */
   | "partition"
-  /** An agent's machine loses power, and with it all of its tasks. */
+  /** An agent's machine loses power, which kills its tasks, and later reboots. */
   | "agent lost"
-  /** An agent's process is killed and started again; its tasks run on. */
+  /** An agent process is killed and later restarted. Its tasks keep running. */
   | "agent restarts"
-  /** Of a master. */
+  /** Each operation on a master's disk takes 20 to 400 ms. */
   | "slow disk"
-  /** A master or an agent does nothing for a while. */
-  | "busy machine"
-  /** The clock of a master or an agent is wrong for a while. */
+  /** A master or agent process is paused, as by SIGSTOP, and later resumed. */
+  | "process pause"
+  /** The wall clock of a master or agent jumps by up to a day, and later jumps back. */
   | "clock jump"
-  /** A connection breaks, and what was on its way is lost. */
+  /** A connection is reset. Messages in flight may be lost. */
+  | "connection reset"
+  /** A scheduler is partitioned from the cluster. */
+  | "scheduler partition"
+  /** A scheduler that was started with `cluster.start` is killed and later restarted. */
+  | "scheduler dies"
+  /** @deprecated Use `"process pause"`. */
+  | "busy machine"
+  /** @deprecated Use `"connection reset"`. */
   | "message lost"
-  | "scheduler cut off"
-  /** For those that `cluster.start` has started: the process is killed in the middle of what it does, and started again. */
-  | "scheduler dies";
+  /** @deprecated Use `"scheduler partition"`. */
+  | "scheduler cut off";
 
-/** One that is told more exactly than by its name; the seed draws what is left out. */
-export interface FaultAt {
+/** A fault with an explicit start time, duration or target. The seed determines the omitted fields. */
+export interface FaultSpec {
+  /** The fault to inject. */
   readonly fault: FaultName;
-  /** From the beginning of the run. */
-  readonly at?: Span;
-  /** How long it lasts. */
-  readonly for?: Span;
-  /** Names of the machines that it is about: `"a7"`, `"m1 a3"`. */
+  /** Start time, relative to the call of `run` or `until`. */
+  readonly at?: Duration;
+  /** How long the fault lasts. */
+  readonly for?: Duration;
+  /** The target machines, separated by spaces or commas: `"a7"`, `"m1 a3"`. */
   readonly on?: string;
 }
 
-export type Fault = FaultName | FaultAt;
+/** A fault to inject, given by name or in detail. */
+export type Fault = FaultName | FaultSpec;
 
-/** What a scheduler needs to be in the cluster: fields of the SDK's `FrameworkOptions`, and of its `StoreOptions`. */
+/** Connects a scheduler to the simulated cluster. Spread it into the SDK's `FrameworkOptions` or `StoreOptions`. */
 export interface SimulatedConnection {
   /** `host:port` of each master. */
   readonly masters: readonly string[];
+  /** The simulated clock, random source, transport and files that the SDK uses instead of the real ones. */
   readonly outside: Outside;
 }
 
+/** Options of `cluster.run`. */
 export interface RunOptions {
-  /** They begin in the first two thirds of the run, at moments that the seed draws, unless `at` says when. */
+  /** Faults to inject. A fault without `at` starts one or more times, at random, in the first two thirds of the run. */
   readonly faults?: readonly Fault[];
 }
 
+/** Options of `cluster.until`. */
 export interface UntilOptions extends RunOptions {
-  /** Default: 10 minutes. */
-  readonly within?: Span;
+  /** Timeout, in virtual time. Default: 10 minutes. */
+  readonly within?: Duration;
 }
 
-/** Masters are m1, m2, …, agents a1, a2, …: by these names faults are told of them. */
+/** The simulated cluster that a test receives. Masters are named m1, m2, … and agents a1, a2, …. */
 export interface Cluster {
-  /** By which the same run comes again. */
+  /** The seed that reproduces this run. */
   readonly seed: string;
 
-  /** For a scheduler that lives as long as the test. Spread it into the options of `Framework` or `Store`. */
+  /** Returns the connection options for a scheduler that runs in the test's own process. */
   connection(): SimulatedConnection;
 
   /**
-   * Runs a scheduler as a process of its own: the fault "scheduler dies" ends it in the middle of whatever it does, and starts it
-   * again by the same function. The file of `idFile` stays. Resolves when the function is done for the first time.
+   * Runs a scheduler in its own simulated process. The fault `"scheduler dies"` kills that process and later calls
+   * `start` again. The SDK's `idFile` survives the restart. Resolves when the first call of `start` has finished.
+   * @param options `name` is the scheduler's hostname, by which faults can target it. Default: `scheduler`.
+   * @throws Error if the name is already in use
    */
   start(
     start: (connection: SimulatedConnection) => unknown,
     options?: { readonly name?: string },
   ): Promise<void>;
 
-  /** Virtual time goes on by so much. @throws Error if it is no length of time, or there is no such fault */
-  run(span: Span, options?: RunOptions): Promise<void>;
+  /**
+   * Advances virtual time by `duration`.
+   * @throws Error if the duration or a fault is invalid
+   */
+  run(duration: Duration, options?: RunOptions): Promise<void>;
 
-  /** Virtual time goes on until the condition holds. @throws Error if it does not in time */
+  /**
+   * Advances virtual time until `condition` returns true. The condition is checked every 100 ms.
+   * @throws Error if the condition is not met before the timeout
+   */
   until(condition: () => boolean, options?: UntilOptions): Promise<void>;
 
-  /** Milliseconds of virtual time since the test began. */
+  /** Returns the virtual time since the test started, in milliseconds. */
   now(): number;
 
-  /** Those that the masters know, also ended ones; of all, or of those that are like this: `{ state: "TASK_RUNNING" }`. */
-  tasks(like?: Partial<ShownTask>): readonly ShownTask[];
+  /** Returns the tasks known to the masters, including completed ones. Example filter: `{ state: "TASK_RUNNING" }`. */
+  tasks(filter?: Partial<TaskView>): readonly TaskView[];
 
-  /** What really runs on the agents, whatever the masters know. */
-  containers(like?: Partial<ShownContainer>): readonly ShownContainer[];
+  /** Returns the task containers that are actually running on the agents, whether or not the masters know of them. */
+  containers(filter?: Partial<ContainerView>): readonly ContainerView[];
 
-  agents(like?: Partial<ShownAgent>): readonly ShownAgent[];
+  /** Returns the agents known to the masters that match every field of the filter. */
+  agents(filter?: Partial<AgentView>): readonly AgentView[];
 
-  frameworks(like?: Partial<ShownFramework>): readonly ShownFramework[];
+  /** Returns the frameworks, including completed ones, that match every field of the filter. */
+  frameworks(filter?: Partial<FrameworkView>): readonly FrameworkView[];
 
-  /** Those that nobody has answered. */
-  offers(like?: Partial<ShownOffer>): readonly ShownOffer[];
+  /** Returns the outstanding offers that match every field of the filter. */
+  offers(filter?: Partial<OfferView>): readonly OfferView[];
 
-  /** All that has happened in the masters' log, oldest first, a line each. */
+  /** Returns the events in the masters' log, oldest first, as one line of text each. */
   events(): Promise<readonly string[]>;
 
-  /** Name of the leading master, such as `m2`; undefined while there is none. */
+  /** Returns the name of the leading master, such as `m2`, or undefined if there is no leader. */
   leader(): string | undefined;
 
-  /** The whole cluster in the words of Mesos' GET_STATE. */
+  /** Returns the cluster state in the format of Mesos' `GET_STATE` response. */
   state(): MasterResponseGetState;
 }
 
-/** A task that the masters know, also one that has ended. */
-export interface ShownTask {
+/** A task, as returned by `cluster.tasks`. */
+export interface TaskView {
+  /** Task id. */
   readonly id: string;
+  /** Task name. */
   readonly name: string;
+  /** The latest state known to the masters. */
   readonly state: TaskState;
-  /** Name of its framework. */
+  /** Framework name. */
   readonly framework: string;
-  /** Host name of its agent. */
+  /** Hostname of the agent, or its id if the agent has been removed. */
   readonly agent: string;
+  /** Allocated CPUs. */
   readonly cpus: number;
-  /** Megabytes. */
+  /** Allocated memory, in MB. */
   readonly mem: number;
 }
 
-export interface ShownAgent {
+/** An agent, as returned by `cluster.agents`. */
+export interface AgentView {
+  /** Hostname, such as `a1`. */
   readonly name: string;
+  /** Agent id. */
   readonly id: string;
+  /** The state of the agent's connection to the leading master. */
   readonly state: "connected" | "disconnected" | "unreachable";
+  /** Total CPUs. */
   readonly cpus: number;
-  /** Megabytes. */
+  /** Total memory, in MB. */
   readonly mem: number;
 }
 
-export interface ShownFramework {
+/** A framework, as returned by `cluster.frameworks`. */
+export interface FrameworkView {
+  /** Framework id. */
   readonly id: string;
+  /** Framework name. */
   readonly name: string;
+  /** Whether the scheduler is connected. `completed` means that the framework was removed. */
   readonly state: "connected" | "disconnected" | "completed";
 }
 
-export interface ShownOffer {
+/** An outstanding offer, as returned by `cluster.offers`. */
+export interface OfferView {
+  /** Offer id. */
   readonly id: string;
-  /** Name of the framework that has it. */
+  /** Name of the framework that holds the offer. */
   readonly framework: string;
-  /** Host name. */
+  /** Hostname of the agent. */
   readonly agent: string;
+  /** The role to which the resources are allocated. */
   readonly role: string;
+  /** Offered CPUs. */
   readonly cpus: number;
-  /** Megabytes. */
+  /** Offered memory, in MB. */
   readonly mem: number;
 }
 
-export interface ShownContainer {
+/** A running task container, as returned by `cluster.containers`. */
+export interface ContainerView {
+  /** Task id. */
   readonly task: string;
-  /** Id of its framework. */
+  /** Framework id. */
   readonly framework: string;
-  /** Host name. */
+  /** Hostname of the agent. */
   readonly agent: string;
 }

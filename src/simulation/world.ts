@@ -1,5 +1,5 @@
-// The machines of one simulated cluster, and the loop in which all happens to them. Masters and agents are production's own code;
-// what ends by itself is started again, as by systemd.
+// The machines and event loop of one simulated cluster. Masters and agents run production code. A process that exits is
+// restarted, as systemd would do.
 import { seededRandom } from "../kernel/random.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-shapes.ts";
@@ -20,18 +20,18 @@ export interface WorldOptions {
   readonly masters: number;
   readonly agents: readonly Hardware[];
   readonly conductor: Conductor;
-  /** By which schedulers in the real world reach the masters; none if left out. */
+  /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly front?: MasterFronts;
-  /** Told of what happens, by whom it happens to. */
+  /** Called for each trace line. */
   readonly happened?: (who: string, what: string) => void;
 }
 
 const NETWORK = { latencyUs: { low: 100, high: 1_000 }, giveUpMs: { low: 5_000, high: 15_000 } };
-/** Of a disk's syncs. */
+/** Disk sync latency. */
 const SYNC_MS: Range = { low: 1, high: 10 };
-/** From the end of a process that nobody has killed to its next start. Milliseconds. */
+/** Delay before restarting a process that exited by itself. */
 const RESTART_MS = 1_000;
-/** Whoever asks an agent from the real world is refused, and reaches no real agent of this machine. */
+/** A closed port, so that a real request to a simulated agent cannot reach a real agent on this host. */
 const NOBODYS_PORT = 1;
 const LAUNCH_MS: Range = { low: 10, high: 500 };
 
@@ -45,9 +45,9 @@ export class ClusterWorld {
   readonly realWork = new RealWork();
   readonly #options: WorldOptions;
   readonly #files = new Map<string, string>();
-  /** Of agents. */
+  /** Slowdown factor by agent. */
   readonly #slowness = new Map<Machine, number>();
-  /** Anything that nobody has caught. */
+  /** Called with uncaught errors. */
   readonly #failed: (error: unknown) => void;
 
   constructor(options: WorldOptions, failed: (error: unknown) => void) {
@@ -83,7 +83,7 @@ export class ClusterWorld {
     for (const machine of [...this.masters, ...this.agents]) machine.start();
   }
 
-  /** Under a name that had one that has ended, it finds that one's files. */
+  /** A process restarted under the same name finds its earlier files. */
   startProcess(name: string): UserProcess {
     const { loop, network, realWork } = this;
     const { seed } = this.#options;
@@ -94,12 +94,12 @@ export class ClusterWorld {
     return process;
   }
 
-  /** Undefined while nobody leads. */
+  /** Undefined if there is no leader. */
   leader(): MasterMachine | undefined {
     return this.masters.find(({ master }) => master?.status().ready === true);
   }
 
-  /** The leader, or whoever knows most while there is none. */
+  /** Returns the leader or, without one, the master with the highest applied index. */
   furthest(): MasterMachine {
     const applied = ({ master }: MasterMachine): number => master?.status().appliedIndex ?? -1;
     return this.leader() ?? (this.masters.toSorted((a, b) => applied(b) - applied(a))[0] as MasterMachine);
@@ -109,7 +109,7 @@ export class ClusterWorld {
     return times(SYNC_MS, this.#slowness.get(machine) ?? 1);
   }
 
-  /** Everything happens until `stop` of the loop, or until there is nothing more. */
+  /** Runs events until the given time, until the loop is stopped, or until the queue is empty. */
   run(untilUs: number): Promise<void> {
     return this.loop.run(untilUs, this.#watcher());
   }
@@ -152,7 +152,10 @@ function times({ low, high }: Range, factor: number): Range {
   return { low: Math.round(low * factor), high: Math.round(high * factor) };
 }
 
-/** A usual cluster. Its masters look after one another less often than in production, which costs most of a simulation's time. */
+/**
+ * The default cluster. Raft heartbeats are less frequent than in production because they dominate the simulation's CPU
+ * time.
+ */
 function clusterOptions(seed: string, masters: number): ClusterOptions {
   return {
     ...{ seed, masters },
@@ -171,7 +174,7 @@ function clusterOptions(seed: string, masters: number): ClusterOptions {
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,
-    // The whole log is there when somebody wants to see it.
+    // Never compact, so that a failure report has the whole log.
     snapshotIntervalEntries: 1_000_000_000,
   };
 }

@@ -1,9 +1,9 @@
-// Lets the faults of a plan happen to a cluster, each with its end.
+// Injects planned faults into a cluster and reverts each one when its duration has passed.
 
 import type { Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../kernel/random.ts";
 import type { Machine } from "../machines/machine.ts";
-import type { FaultName } from "../types.ts";
+import type { FaultKind } from "./names.ts";
 import type { Life } from "../virtual/event-loop.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -11,28 +11,28 @@ import type { PlannedFault } from "./plan.ts";
 
 export interface FaultyCluster {
   readonly world: ClusterWorld;
-  /** Names of the hosts of schedulers. */
+  /** Host names of the schedulers. */
   schedulers(): readonly string[];
-  /** Ends a scheduler's process. @returns what starts it again */
+  /** Kills a scheduler process. @returns a function that restarts it */
   killScheduler(name: string): () => void;
 }
 
-/** How much slower a slow disk answers: milliseconds of each operation. */
+/** Latency of each operation on a slow disk, in milliseconds. */
 const SLOW_DISK_MS: Range = { low: 20, high: 400 };
 const CLOCK_JUMPS_MS = [1_000, 60_000, 3_600_000, 86_400_000];
 
 interface Happening {
   readonly cluster: FaultyCluster;
-  /** Of the machines that were named. */
+  /** The machines that the test named, if any. */
   readonly on: readonly string[];
   readonly lastsMs: number;
-  /** Draws whom it is about, where nobody has named them. */
+  /** Picks the targets when the test named none. */
   readonly random: Random;
-  /** Draws all else, so that it goes the same way when they are named. */
+  /** Makes all other choices, so that naming the targets does not change them. */
   readonly how: Random;
 }
 
-/** What has been done to whom, and what ends it. */
+/** The machines that a fault affected, and the function that reverts it. */
 interface Damage {
   readonly on: readonly string[];
   end?(): void;
@@ -40,7 +40,7 @@ interface Damage {
 
 type Kind = (happening: Happening) => Damage;
 
-const KINDS: Readonly<Record<FaultName, Kind>> = {
+const KINDS: Readonly<Record<FaultKind, Kind>> = {
   "leader dies": (happening) => {
     const { cluster, on } = happening;
     const leader = on.length === 0 ? cluster.world.leader() : undefined;
@@ -96,7 +96,7 @@ const KINDS: Readonly<Record<FaultName, Kind>> = {
   },
 };
 
-/** Resolves nothing: it happens in virtual time. @param happened told with the machines that it was about, when it begins */
+/** Schedules a fault in virtual time. @param onInjected called at injection, with the affected machines filled in */
 export function scheduleFault(
   cluster: FaultyCluster,
   planned: PlannedFault,
@@ -120,10 +120,10 @@ export function scheduleFault(
   });
 }
 
-/** @throws Error if there is none */
+/** @throws Error if there is no scheduler */
 function oneScheduler(cluster: FaultyCluster, random: Random): string {
   const names = cluster.schedulers();
-  if (names.length === 0) throw new Error("no scheduler runs inside of the simulation");
+  if (names.length === 0) throw new Error("no scheduler is running inside the simulation");
   return pick(random, names);
 }
 
@@ -136,7 +136,7 @@ function down(machines: readonly Machine[], end: (machine: Machine) => void): Da
   return { on: namesOf(machines), end: () => machines.forEach((machine) => void machine.start()) };
 }
 
-/** @throws Error if there is none, or none of a name */
+/** Returns the named machines, or a random one. @throws Error if there is no machine or a name is unknown */
 function machinesOf({ on, random }: Happening, machines: readonly Machine[]): readonly Machine[] {
   if (machines.length === 0) throw new Error("there is no machine for this fault");
   if (on.length === 0) return [pick(random, machines)];
@@ -144,7 +144,7 @@ function machinesOf({ on, random }: Happening, machines: readonly Machine[]): re
   return machines.filter(({ name }) => on.includes(name));
 }
 
-/** @throws Error if there is none of a name */
+/** @throws Error if a name is unknown */
 function checkNames(names: readonly string[], known: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no machine "${unknown}" for this fault`);
@@ -154,7 +154,7 @@ function namesOf(machines: readonly Machine[]): readonly string[] {
   return machines.map(({ name }) => name);
 }
 
-/** Two parts that hear nothing of each other: a minority of the masters is in the one, and whoever else is drawn. */
+/** Splits the network in two. One side has a minority of the masters and a random subset of the other hosts. */
 function partition({ cluster, on, random }: Happening): Damage {
   if (on.length > 0) return cutOff(cluster, on);
   const { masters, agents } = cluster.world;
@@ -165,7 +165,7 @@ function partition({ cluster, on, random }: Happening): Damage {
   return cutOff(cluster, [...side.flatMap((machine) => machine?.name ?? []), ...others]);
 }
 
-/** From all who are not among them. */
+/** Partitions the named hosts from all others. */
 function cutOff(cluster: FaultyCluster, names: readonly string[]): Damage {
   const { network, masters, agents } = cluster.world;
   checkNames(names, [...namesOf(masters), ...namesOf(agents), ...cluster.schedulers()]);

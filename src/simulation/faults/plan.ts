@@ -1,24 +1,25 @@
-// Which faults a stretch of time has, and when: by name at moments that the seed draws, or as whoever tests has written them down.
+// Turns the faults requested for a run into a schedule. The seed determines whatever the test leaves unspecified.
 import type { Random } from "../../kernel/ports.ts";
 import { between, seededRandom } from "../../kernel/random.ts";
 import { msOf, spanText } from "../spans.ts";
-import type { Fault, FaultAt, FaultName } from "../types.ts";
+import type { Fault, FaultSpec, FaultName } from "../types.ts";
+import { type FaultKind, toFaultKind, toFaultName } from "./names.ts";
 
 export interface PlannedFault {
-  readonly name: FaultName;
-  /** From the beginning of the run. Milliseconds. */
+  readonly name: FaultKind;
+  /** Milliseconds from the start of the run. */
   readonly atMs: number;
   readonly lastsMs: number;
-  /** Empty for what the seed draws when it begins. */
+  /** Empty if the targets are picked at injection. */
   readonly on: readonly string[];
 }
 
-/** In the rest of a run there are none that are drawn, so that cluster and scheduler come right before it ends. */
+/** Random faults start only in this fraction of a run, so that cluster and scheduler can recover before it ends. */
 const FAULTY_PART = 2 / 3;
-/** Of a fault that is asked for by name there are up to so many in a run: one in each such stretch. Milliseconds. */
+/** A fault without `at` is injected at most once per this many milliseconds, on average. */
 const STRETCH_MS = 120_000;
-/** Milliseconds. */
-const LASTING: Readonly<Record<FaultName, readonly [number, number]>> = {
+/** Range of each fault's default duration, in milliseconds. */
+const LASTING: Readonly<Record<FaultKind, readonly [number, number]>> = {
   "leader dies": [1_000, 30_000],
   "master dies": [1_000, 30_000],
   partition: [1_000, 180_000],
@@ -32,20 +33,22 @@ const LASTING: Readonly<Record<FaultName, readonly [number, number]>> = {
   "scheduler dies": [500, 20_000],
 };
 
-export const FAULT_NAMES = Object.keys(LASTING) as readonly FaultName[];
+export const FAULT_KINDS = Object.keys(LASTING) as readonly FaultKind[];
+export const FAULT_NAMES = FAULT_KINDS.map(toFaultName) as readonly FaultName[];
 
-/** In the order in which they begin. @throws Error that says what is wrong with one */
+/** Returns the faults ordered by start time. @throws Error if a fault is invalid */
 export function planFaults(faults: readonly Fault[], runMs: number, seed: string): readonly PlannedFault[] {
   const planned = faults.flatMap((given, i) => {
-    const { fault: name, ...rest } = typeof given === "string" ? { fault: given } : given;
-    if (!FAULT_NAMES.includes(name))
-      throw new Error(`there is no fault "${name}"; there are ${FAULT_NAMES.join(", ")}`);
+    const { fault, ...rest } = typeof given === "string" ? { fault: given } : given;
+    const name = toFaultKind(fault);
+    if (!FAULT_KINDS.includes(name))
+      throw new Error(`unknown fault "${name}"; expected one of: ${FAULT_NAMES.join(", ")}`);
     return planOne({ ...rest, fault: name }, runMs, seededRandom(`${seed} ${i} ${name}`));
   });
   return planned.sort((a, b) => a.atMs - b.atMs);
 }
 
-function planOne(given: FaultAt, runMs: number, random: Random): readonly PlannedFault[] {
+function planOne(given: FaultSpec & { readonly fault: FaultKind }, runMs: number, random: Random): readonly PlannedFault[] {
   const { fault: name, at, on = "" } = given;
   const stretches = at === undefined ? Math.max(1, Math.floor((runMs * FAULTY_PART) / STRETCH_MS)) : 1;
   const count = between(random, 1, stretches);
@@ -59,10 +62,10 @@ function planOne(given: FaultAt, runMs: number, random: Random): readonly Planne
   });
 }
 
-/** As it is written down in a test. */
+/** Formats a fault as an object literal that can be pasted into a test. */
 export function faultText({ name, atMs, lastsMs, on }: PlannedFault): string {
   const parts = [
-    `fault: "${name}"`,
+    `fault: "${toFaultName(name)}"`,
     `at: "${spanText(atMs)}"`,
     ...(lastsMs === 0 ? [] : [`for: "${spanText(lastsMs)}"`]),
     ...(on.length === 0 ? [] : [`on: "${on.join(" ")}"`]),

@@ -1,15 +1,15 @@
-// A fault as a line of words: `agent lost on a3 for 30s`.
+// Parses a fault from a line of text, such as `agent lost on a3 for 30s`.
 import type { Fault } from "../types.ts";
-import { FAULT_NAMES } from "./plan.ts";
+import { FAULT_KINDS, FAULT_NAMES } from "./plan.ts";
 
-/** @throws Error that says how it is written */
+/** @throws Error that describes the syntax */
 export function faultOfWords(line: string): Fault {
   const text = line.trim().replace(/\s+/g, " ");
-  const fault = FAULT_NAMES.find((name) => text.toLowerCase().startsWith(name));
+  const fault = [...FAULT_NAMES, ...FAULT_KINDS].find((name) => text.toLowerCase().startsWith(name));
   const rest = fault === undefined ? null : /^(?: on (.+?))?(?: for (.+))?$/.exec(text.slice(fault.length));
   if (fault === undefined || rest === null)
     throw new Error(
-      `"${text}" is no fault; write one of these, then "on a3" or "for 30s": ${FAULT_NAMES.join(", ")}`,
+      `unknown fault "${text}"; expected one of these, optionally followed by "on a3" or "for 30s": ${FAULT_NAMES.join(", ")}`,
     );
   const [, on, span] = rest;
   return { fault, ...(on === undefined ? {} : { on }), ...(span === undefined ? {} : { for: span }) };

@@ -1,12 +1,12 @@
-// What agents of a simulated cluster find beside their runtime: downloads that are there, networks that give addresses, servers of
-// tasks that are well.
+// Fakes for an agent's fetcher, container networks and probes: downloads succeed, networks assign addresses, and every
+// task is healthy.
 import type { AgentOptions } from "../../agents/agent-types.ts";
 import type { JoinedNetwork, NetworkWishes } from "../../agents/networks/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 
 const HTTP_OK = 200;
 
-/** @param number of the agent: its networks have addresses of their own */
+/** @param number the agent's index, which selects its address range */
 export function agentEdges(number: number): Pick<AgentOptions, "fetcher" | "networks" | "probes"> {
   const joined = new Map<ContainerId, JoinedNetwork>();
   let addresses = 0;

@@ -1,4 +1,4 @@
-// A machine with an agent and the containers that it has started, which outlive the agent's process.
+// A machine that runs an agent. Its containers outlive the agent process.
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
 import type { Resource } from "../../contract/types.ts";
@@ -17,19 +17,19 @@ const MISCONFIGURED_CPUS = 0.1;
 export interface AgentParts
   extends Pick<RuntimeParts, "name" | "observer" | "faults" | "conduct">,
     Pick<AgentOptions, "fetcher" | "networks" | "probes"> {
-  /** What it offers, and by what else it is chosen. */
+  /** The agent's resources, attributes and domain. */
   readonly info: Omit<AgentSettings["info"], "hostname" | "port" | "id">;
-  /** Of its HTTP side, as others are told: there is none in a simulation. */
+  /** The advertised HTTP port. A simulated agent does not listen on it. */
   readonly port?: number;
-  /** Names of its GPUs. */
+  /** GPU device names. */
   readonly gpus?: readonly string[];
 }
 
 export class AgentMachine extends Machine {
   agent: Agent | null = null;
-  /** When it is started it offers less than its tasks may be using. */
+  /** If set, the agent starts with fewer resources than its tasks may be using. */
   isMisconfigured = false;
-  /** How often the master has not taken it so. */
+  /** Number of times that the master rejected the misconfigured agent. */
   refusals = 0;
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;

@@ -1,5 +1,5 @@
-// A machine of a simulated cluster: what outlives a process (disk, clocks) and how processes are started on it and end. Which
-// code runs as a process is the production's own.
+// Base class of simulated machines: the disk and clocks, which outlive a process, and the process lifecycle. The
+// process itself runs production code.
 import type { Api, ApiOptions } from "../../api/types.ts";
 import type { Clock, Random, Tracer } from "../../kernel/ports.ts";
 import { below, seededRandom } from "../../kernel/random.ts";
@@ -13,51 +13,51 @@ import { type DiskFaults, SimDisk } from "../virtual/sim-disk.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
 import type { Trace } from "../virtual/trace.ts";
 
-/** What disks and clocks are like. */
+/** Disk and clock characteristics. */
 export interface HardwareOptions {
   readonly seed: string;
-  /** Parts in a million. */
+  /** Parts per million. */
   readonly clockDriftPpmMax: number;
   readonly clockOffsetMsMax: number;
   readonly disk: DiskFaults;
 }
 
-/** What all machines of a cluster have in common. */
+/** Configuration shared by all machines of a cluster. */
 export interface ClusterOptions extends HardwareOptions {
-  /** How many. */
+  /** Number of masters. */
   readonly masters: number;
   readonly settings: Settings;
   readonly policy: Policy;
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
-  /** Bounds of each master's archive of its log: bytes and milliseconds; null for none. */
+  /** Size and age limits of each master's log archive. Null disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number } | null;
   readonly snapshotIntervalEntries: number;
 }
 
 export interface MasterFronts {
-  /** `host:port` of a master's API in the real world. */
+  /** The real `host:port` of a master's API. */
   address(name: string): string;
-  /** Resolves when it takes requests. */
+  /** Resolves when the API accepts requests. */
   open(name: string, parts: Pick<ApiOptions, "master" | "clock" | "random" | "tracer">): Promise<Api>;
 }
 
-/** What is around any machine. */
+/** The environment of any machine. */
 export interface Surroundings {
   readonly options: HardwareOptions;
   readonly loop: EventLoop;
   readonly network: SimNetwork;
   readonly trace: Trace;
-  /** A process is about to be ended: what it has done until now counts. */
+  /** Called just before a process is terminated, while its state can still be inspected. */
   ending?(machine: Machine<Surroundings>): void;
-  /** A process has ended without having been killed. */
+  /** Called when a process exits without having been killed. */
   endedByItself(machine: Machine<Surroundings>, reason: string): void;
 }
 
-/** What is around those of a cluster. */
+/** The environment of a machine in a cluster. */
 export interface WorldParts extends Surroundings {
   readonly options: ClusterOptions;
-  /** How masters are reached from outside of the simulation; only from inside if left out. */
+  /** Exposes the masters on real ports. Without it, they are reachable only inside the simulation. */
   readonly front?: MasterFronts;
   endedByItself(machine: Machine, reason: string): void;
 }
@@ -68,17 +68,17 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
   readonly disk: SimDisk;
   readonly oscillator: Oscillator;
   life: Life | null = null;
-  /** It is broken for good: nobody starts it again. */
+  /** The machine has failed permanently and is never restarted. */
   isAbandoned = false;
-  /** The simulator lets its disk fail now and then. */
+  /** The simulator injects occasional disk errors. */
   diskFails = false;
-  /** It has let it fail, or lose what it held, at some time: files of the archive may be missing. */
+  /** The disk has had errors or lost data at some point, so archive files may be missing. */
   hasFailed = false;
   protected readonly world: World;
-  /** One for each thread of the process that is up; `life` is the first. */
+  /** One entry per thread of the running process. `life` is the main thread. */
   #threads: readonly Life[] = [];
   #starts = 0;
-  /** Has been asked to stop and has not ended yet. */
+  /** The process that is shutting down, if any. */
   #stopping: Life | null = null;
 
   constructor(name: string, world: World) {
@@ -114,7 +114,7 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
     this.run(life, clock, random);
   }
 
-  /** SIGSTOP for a while, then SIGCONT. */
+  /** SIGSTOP, followed by SIGCONT after `ms`. */
   pause(ms: number): void {
     const { life } = this;
     const { loop, trace } = this.world;
@@ -127,7 +127,7 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
     });
   }
 
-  /** SIGKILL: the machine runs on, with what the process had written in its cache. */
+  /** SIGKILL. The machine stays up, so unsynced writes remain in the page cache. */
   kill(): void {
     const { life } = this;
     if (life === null) return;
@@ -137,7 +137,7 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
     for (const thread of this.#threads) this.world.network.processEnded(thread);
   }
 
-  /** SIGTERM: the process ends in good order, unless it is killed meanwhile. A second one ends it at once. */
+  /** SIGTERM: shuts the process down gracefully unless it is killed first. A second call kills it. */
   stop(stopped: () => void): void {
     const { life } = this;
     if (life === null) return;
@@ -166,7 +166,7 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
     this.disk.crash();
   }
 
-  /** A further thread of the process: it can be busy while the first goes on. */
+  /** Adds a thread to the process. It can be blocked while the main thread keeps running. */
   protected thread(): Life {
     const thread: Life = { name: this.name, alive: true };
     this.#threads = [...this.#threads, thread];

@@ -1,4 +1,4 @@
-// The api of a simulated master, but for HTTP: agents' sessions are the api's own, frameworks speak frames.
+// The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
 import { AgentSessions } from "../../api/agents/sessions.ts";
 import type { ApiBasics } from "../../api/basics.ts";
 import type { MemberId } from "../../kernel/ids.ts";

@@ -1,4 +1,4 @@
-// A machine with a master, which keeps its log on the simulated disk.
+// A machine that runs a master with its log on the simulated disk.
 import type { Api } from "../../api/types.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
 import type { Clock, Network, Random, Tracer } from "../../kernel/ports.ts";
@@ -13,12 +13,12 @@ import { AGENT_PORT, FRAMEWORK_PORT, RAFT_PORT, SDK_PORT, STORE_PORT } from "./p
 
 export const LOG_DIRECTORY = "log";
 
-/** What a member traces when its role changes: Raft's part, and that it takes commands. */
+/** Log events that mark a role change: the Raft role, and readiness to accept commands. */
 const ROLE_EVENTS: ReadonlySet<string> = new Set(["raft.role", "leading"]);
 
 type FrontParts = Parameters<MasterFronts["open"]>[1];
 
-/** @param front by which they are reached from outside, if at all */
+/** @param front supplies the real API addresses, if the masters are exposed */
 export function membersOf(
   options: Pick<ClusterOptions, "masters">,
   front?: Pick<MasterFronts, "address">,
@@ -35,23 +35,25 @@ export function membersOf(
 
 export class MasterMachine extends Machine {
   master: Awaited<ReturnType<typeof createMaster>> | null = null;
-  /** The thread that decides and answers; the process' first one keeps Raft and the log. */
+  /** The thread that runs the state machine and the API. The main thread runs Raft and the log. */
   #deciding: Life | null = null;
-  /** Its part in the cluster may be another since the checkers looked last. */
+  /** The role may have changed since the checkers last ran. */
   roleChanged = false;
-  /** It was started anew with an empty disk, to be added to the cluster by the operator. */
+  /** The master was restarted with an empty disk and waits for an operator to add it to the cluster. */
   joining = false;
   /**
-   * What its disk has lost. suspected: a sector, until it has opened its log; healing: that, until the other members have
-   * made up for it; amnesia: everything, which takes all of the others. A founder begins with that. The fault model
-   * allows losses of a minority at a time. rolled-back: the disk was restored from an image, until the master has caught up.
+   * The data loss on this disk. The fault model allows data loss on only a minority at a time.
+   * - suspected: a sector is corrupt and the log has not been opened since.
+   * - healing: log repair from the other members is in progress.
+   * - amnesia: the disk is empty, and recovery needs all other members. Initial members start in this state.
+   * - rolled-back: the disk was restored from an image and the master has not caught up yet.
    */
   damage: "none" | "suspected" | "healing" | "amnesia" | "rolled-back" = "amnesia";
 
   #foundDamage = false;
   #api: Api | null = null;
 
-  /** Its power is lost, and something of what its disk held: a sector of a file, or all of it. */
+  /** Cuts the power and corrupts one sector of a file, or wipes the disk. */
   loseData(loss: "sector" | "all"): void {
     this.losePower();
     if (loss === "all") this.disk.wipe();
@@ -71,7 +73,7 @@ export class MasterMachine extends Machine {
     void this.#lookWhetherHealed();
   }
 
-  /** The thread that decides works on one thing for so long; Raft and the log go on. */
+  /** Blocks the state machine thread for `ms`. Raft and the log keep running. */
   beBusy(ms: number): void {
     const deciding = this.#deciding;
     if (this.life === null || deciding === null) return;
@@ -80,7 +82,7 @@ export class MasterMachine extends Machine {
     deciding.pausedUntil = Math.max(deciding.pausedUntil ?? 0, loop.now + ms * 1_000);
   }
 
-  /** A new machine under an old name. */
+  /** Replaces the machine with an empty one of the same name. */
   replace(): void {
     this.losePower();
     this.disk.wipe();
@@ -118,7 +120,7 @@ export class MasterMachine extends Machine {
     });
     const port = network.port(this.name, deciding);
     const members = membersOf(options, this.world.front);
-    // If this opening is interrupted, nobody tells whether the loss has been found.
+    // Assume the worst: if opening the log is interrupted, it is unknown whether the corruption was detected.
     const isSuspected = this.damage === "suspected";
     if (isSuspected) this.damage = "healing";
     this.#foundDamage = false;
@@ -161,7 +163,7 @@ export class MasterMachine extends Machine {
     await port.listen(`${this.name}:${FRAMEWORK_PORT}`, (connection) => edge.frameworks.accept(connection));
   }
 
-  /** Frameworks come by the real network, agents by the simulated one. */
+  /** Frameworks connect over the real network, agents over the simulated one. */
   async #serve(front: MasterFronts, parts: FrontParts, port: Network, life: Life): Promise<void> {
     const api = await front.open(this.name, parts);
     if (!life.alive) {
@@ -173,13 +175,13 @@ export class MasterMachine extends Machine {
     await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.acceptAgent(connection));
   }
 
-  /** It may have ended before what it had said was durable: that it has made up for its loss. */
+  /** The process may have died after it reported the log as repaired but before that was durable. */
   async #lookWhetherHealed(): Promise<void> {
     const { newest } = await readHardStateFile(this.disk.asItIs(), LOG_DIRECTORY);
     if (this.damage === "none" && newest?.hardState.healing === true) this.damage = "healing";
   }
 
-  /** A slot that was lost may have been the one that said that an earlier loss is made up for. */
+  /** The corrupt hard state slot may have been the one that recorded the end of an earlier repair. */
   async #isHealing(): Promise<boolean> {
     const { newest } = await readHardStateFile(this.disk.mount(), LOG_DIRECTORY);
     return newest?.hardState.healing === true;

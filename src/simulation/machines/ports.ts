@@ -1,10 +1,10 @@
-// Where masters listen in a simulated cluster.
+// The ports on which simulated masters listen.
 
-/** Of the API, and of agents' connections. */
+/** The API address, to which agents connect. */
 export const AGENT_PORT = 5050;
-/** For frameworks that speak frames by themselves. */
+/** For frameworks that send frames directly. */
 export const FRAMEWORK_PORT = 5060;
-/** For frameworks that are built with the SDK. */
+/** For frameworks built with the SDK. */
 export const SDK_PORT = 5061;
 export const STORE_PORT = 5062;
 export const RAFT_PORT = 5070;

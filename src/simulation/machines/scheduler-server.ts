@@ -1,5 +1,5 @@
-// The frameworks' side of a simulated master: what src/api does over HTTP, over frames. The checks, the conversions and
-// the encodings are the api's own; only streams and requests are replaced.
+// The scheduler API of a simulated master, over frames instead of HTTP. Validation, conversion and encoding are shared
+// with src/api; only streams and requests are replaced.
 import { pack, unpack } from "msgpackr";
 import { masterInfo } from "../../api/advertised.ts";
 import type { ApiBasics } from "../../api/basics.ts";
@@ -23,9 +23,9 @@ import type { FrameworkEvent } from "../../state/effects.ts";
 
 export type Encoding = "json" | "protobuf";
 
-/** From a framework: the number of the call, the stream it belongs to (null for SUBSCRIBE), the body. */
+/** From a framework: the call's sequence number, its stream id (null for SUBSCRIBE), the encoding and the body. */
 export type CallFrame = readonly [call: number, stream: string | null, encoding: Encoding, body: Uint8Array];
-/** To a framework: an event on its stream, or the answer to a call. A 307 has the leader's name, or "", as text. */
+/** To a framework: an event, or the response to a call. The text of a 307 is the leader's name, or "". */
 export type AnswerFrame =
   | readonly [kind: "event", stream: string, body: Uint8Array]
   | readonly [kind: "answer", call: number, status: number, text: string];
@@ -34,10 +34,10 @@ interface Stream {
   readonly id: StreamId;
   readonly connection: Connection;
   readonly encoding: Encoding;
-  /** The framework that it is bound to; null until its subscription is committed. */
+  /** Null until the subscription is committed. */
   frameworkId: FrameworkId | null;
   isClosed: boolean;
-  /** It is told every now and then that the master is there. */
+  /** Whether the stream receives heartbeats. */
   readonly beats: boolean;
 }
 
@@ -51,7 +51,7 @@ export class SchedulerServer {
     this.#context = context;
   }
 
-  /** @param beats whether who subscribes listens for heartbeats */
+  /** @param heartbeats whether subscribers on this connection expect heartbeats */
   accept(connection: Connection, beats = false): ConnectionHandler {
     const streams: Stream[] = [];
     return {

@@ -1,4 +1,4 @@
-// The SDK's way to simulated masters: each of its requests has a connection of its own, and frames stand for HTTP.
+// The SDK's transport to simulated masters. Each request has its own connection, and frames replace HTTP.
 import { pack, unpack } from "msgpackr";
 import { encodeRecord } from "../../contract/record-io.ts";
 import { FrameworkError } from "../../frameworks/sdk/errors.ts";
@@ -58,20 +58,20 @@ export class SimTransport implements Transport {
 
 interface Ends {
   head(answer: TransportAnswer): void;
-  /** Told once at most after the head, too. */
+  /** Called only if the connection is lost before the response headers arrive. */
   lost(reason: string): void;
 }
 
-/** One request and its answer. */
+/** One request and its response. */
 class Exchange {
   readonly #ends: Ends;
   readonly #isOfStore: boolean;
   readonly #connection: Connection;
   #reader: BodyReader | null = null;
-  /** Told before anybody reads. */
+  /** Chunks received before a reader was attached. */
   #unread: Uint8Array[] = [];
   #hasHead = false;
-  /** Undefined while more may come. */
+  /** Undefined until the response has ended. */
   #over: { readonly error: Error | undefined } | undefined;
 
   constructor(

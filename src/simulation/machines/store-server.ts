@@ -1,5 +1,5 @@
-// The stores of a simulated master: what src/api/store does over HTTP, over frames. How a change is read, what it leads to and how
-// it is told are the api's own; only requests and streams are replaced.
+// The key-value store API of a simulated master, over frames instead of HTTP. Parsing, applying and rendering changes
+// is shared with src/api/store; only requests and streams are replaced.
 import { pack, unpack } from "msgpackr";
 import type { ApiBasics } from "../../api/basics.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
@@ -11,7 +11,7 @@ import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
 import type { AnswerFrame } from "./scheduler-server.ts";
 
-/** One a connection. Answered as a scheduler's calls are; changes of a store that is watched come as events. */
+/** One request per connection. Responses use the scheduler's frames; a watch receives changes as events. */
 export type StoreFrame = readonly [method: string, path: string, body: string];
 
 export const STORES_PATH = "/tepui/v1/stores";
@@ -21,7 +21,7 @@ type Answer = readonly [status: number, text: string];
 interface Watcher {
   readonly storeId: string;
   readonly reader: Reader;
-  /** It has been told of all changes up to this revision. */
+  /** The last revision sent to the watcher. */
   toldUntil: number;
 }
 
@@ -40,7 +40,7 @@ export class StoreServer {
     };
   }
 
-  /** @param change null: whoever watches has to begin anew */
+  /** @param change null closes the store's watches, so that clients start over */
   deliver(storeId: string, change: RecentChange | null): void {
     for (const [connection, watcher] of [...this.#watchers]) {
       if (watcher.storeId !== storeId) continue;
@@ -75,7 +75,7 @@ export class StoreServer {
       return [200, JSON.stringify({ revision: outcome.reply.revision })];
     if (outcome.kind === "not-leader") return [307, outcome.leader ?? ""];
     if (outcome.kind !== "rejected") return [503, outcome.kind];
-    // What an old leader refuses may be right by now.
+    // A deposed leader may reject a change that is valid in the current state.
     if (!(await master.confirmRead())) return this.#elsewhere();
     const { code, keys, message } = outcome.rejection;
     return code === "store-conflict"

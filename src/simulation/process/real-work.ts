@@ -1,16 +1,16 @@
-// Work of a simulated process that nobody simulates: files that it reads, answers of servers in the real world. Virtual time stands
-// still until it is done, so that it takes no time; what it brings may be another thing each time, and so is named.
+// Tracks a simulated process's real I/O, such as file reads and HTTP requests. Virtual time is frozen until the I/O
+// completes. Each kind is recorded because its results can differ between runs.
 
-/** Kinds of requests that Node has under way, of which a process knows the end. */
+/** Matches Node's active resources that are requests and therefore complete eventually. */
 const AWAITED = /Req(Promise|Callback|Wrap|uest)?$/;
 
 export class RealWork {
-  /** What was used, in the order of its first use. */
+  /** The kinds of real I/O, in order of first use. */
   readonly used = new Set<string>();
   #open = 0;
   #mayBeUnderWay = false;
 
-  /** Time stands still until the promise settles. @param what it is, for who wonders why two runs differ */
+  /** Freezes virtual time until the promise settles. @param label reported if two runs differ */
   during<Value>(what: string, work: Promise<Value>): Promise<Value> {
     this.used.add(what);
     this.#open += 1;
@@ -20,7 +20,7 @@ export class RealWork {
     });
   }
 
-  /** A process has run: it may have begun something. */
+  /** Notes that a process has run and may have started real I/O. */
   look(): void {
     this.#mayBeUnderWay = true;
   }

@@ -1,10 +1,10 @@
-// While simulations run, what nobody catches is a failure of theirs: test runners that listen for it too would tell of it again and again,
-// for each run that looks for a shorter list of faults.
+// Detaches other listeners for uncaught errors while simulations run. A simulation reports such errors itself; a test
+// runner would report them again for every run during shrinking.
 
 const EVENTS = ["unhandledRejection", "uncaughtException"] as const;
 type Listener = (...words: unknown[]) => void;
 
-/** Between two runs, too: with nobody there Node would end the process. */
+/** Stays attached between runs, because Node exits on an uncaught error that has no listener. */
 const nobody: Listener = () => undefined;
 
 class OtherListeners {
@@ -37,10 +37,10 @@ class OtherListeners {
   }
 }
 
-/** Of this process: simulations may run at the same time. */
+/** Shared, because simulations may run concurrently. */
 const others = new OtherListeners();
 
-/** Nobody else is told until the work is done. */
+/** Runs `work` with all other listeners for uncaught errors detached. */
 export function withoutOtherListeners<Value>(work: () => Promise<Value>): Promise<Value> {
   return others.without(work);
 }

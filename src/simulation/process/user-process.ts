@@ -1,5 +1,5 @@
-// A process of whoever tests: a scheduler, or the test itself. Time, chance, files and the way to the masters come to it from the
-// simulation. Which process some code belongs to follows from who called it, through promises and timers.
+// A simulated process that runs user code: a scheduler or the test itself. The simulation supplies its clock,
+// randomness, files and transport. The async context determines which process a piece of code belongs to.
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Outside, OutsideFiles, Transport, TransportAnswer } from "../../frameworks/sdk/outside.ts";
 import type { Clock, ConnectionHandler, Network, Random } from "../../kernel/ports.ts";
@@ -10,25 +10,25 @@ import type { SimNetwork } from "../virtual/sim-network.ts";
 import type { RealWork } from "./real-work.ts";
 
 export interface ProcessParts {
-  /** Its host has the same. */
+  /** Also the name of its host. */
   readonly name: string;
   readonly loop: EventLoop;
   readonly network: SimNetwork;
-  /** Of its timers, and of what it draws itself. */
+  /** Used for timer jitter and by the user's code. */
   readonly random: Random;
-  /** By path: they stay when the process ends. */
+  /** Contents by path. The files outlive the process. */
   readonly files: Map<string, string>;
   readonly realWork: RealWork;
 }
 
 const current = new AsyncLocalStorage<UserProcess | undefined>();
 
-/** The one in whose name this runs; undefined outside of simulations. */
+/** Returns the process that the calling code belongs to, or undefined outside a simulation. */
 export function processHere(): UserProcess | undefined {
   return current.getStore();
 }
 
-/** What the action does is nobody's of a simulation: timers and connections that it leaves behind go on when that is over. */
+/** Runs the action outside any simulated process, so that its timers and connections outlive the simulation. */
 export function inRealWorld<Value>(action: () => Value): Value {
   return current.run(undefined, action);
 }
@@ -39,10 +39,10 @@ export class UserProcess {
   readonly clock: Clock;
   readonly random: Random;
   readonly realWork: RealWork;
-  /** For the SDK. */
+  /** The SDK's injected dependencies. */
   readonly outside: Required<Outside>;
   readonly #network: SimNetwork;
-  /** The simulation is over, and whoever it ran may still be there. */
+  /** The simulation has ended, but the user's objects may still be in use. */
   #isLeft = false;
 
   constructor({ name, loop, network, random, files, realWork }: ProcessParts) {
@@ -66,18 +66,18 @@ export class UserProcess {
     };
   }
 
-  /** What the action does, and all that follows from it, is this process'. */
+  /** Runs the action, and all asynchronous work that it starts, as part of this process. */
   enter<Value>(action: () => Value): Value {
     return current.run(this, action);
   }
 
-  /** As by SIGKILL. */
+  /** Like SIGKILL. */
   end(): void {
     this.life.alive = false;
     this.#network.processEnded(this.life);
   }
 
-  /** Its cluster is gone, with all that ran there: who still asks it to end something has what it wants. */
+  /** Called when the simulation ends. Later requests, such as a teardown in a test hook, succeed immediately. */
   leave(): void {
     this.#isLeft = true;
   }

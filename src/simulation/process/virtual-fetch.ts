@@ -1,5 +1,5 @@
-// `fetch` of a simulated process. Servers of the real world answer at once, in virtual time, and are remembered: what they say may be
-// another thing in the next run.
+// `fetch` for simulated processes. Real requests take no virtual time, and are recorded because the response can differ
+// between runs.
 import { inRealWorld, type UserProcess } from "./user-process.ts";
 
 export function virtualFetch(
@@ -12,7 +12,7 @@ export function virtualFetch(
   return process.realWork.during(`fetch of ${host}`, answer);
 }
 
-/** With all of its body, which is read while time stands still. */
+/** Buffers the whole body while virtual time is frozen. */
 async function whole(url: string, asked: Promise<Response>): Promise<Response> {
   const answer = await asked;
   const { status, statusText, headers } = answer;

@@ -1,6 +1,6 @@
-// What code gets of the world without being given it: timers, the time, chance, `fetch`. In the name of a simulated process these
-// give what the simulation has; everybody else gets Node's own, as before. All of it is set up once, when the library is loaded, for
-// modules that are loaded later keep what they find then.
+// Patches timers, clocks, random sources and `fetch`. Code in a simulated process gets the simulated versions; all
+// other code gets Node's. The patches are installed once, on import, because modules loaded later may capture these
+// functions.
 import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import nodeTimers from "node:timers";
@@ -12,7 +12,7 @@ import { processHere, type UserProcess } from "./user-process.ts";
 import { virtualFetch } from "./virtual-fetch.ts";
 import { delayOf, type Sleep, sleep, ticks, VirtualTimer } from "./virtual-timers.ts";
 
-/** What a function does in the name of a process. */
+/** The simulated implementation of a function. */
 type Virtual = (process: UserProcess, ...words: never[]) => unknown;
 type Action = (...words: unknown[]) => unknown;
 
@@ -72,7 +72,7 @@ function setUpTimers(owner: object): void {
   }
 }
 
-/** For `promisify`, which asks once and keeps the answer. */
+/** For `promisify`, which reads the custom function once and caches it. */
 function callable(virtual: Virtual, name: "setTimeout" | "setImmediate"): Action {
   const owner = { real: nodeTimersPromises[name] };
   replace(owner, "real", virtual);
@@ -89,7 +89,7 @@ function abortAfter(process: UserProcess, delay: unknown): AbortSignal {
 function setUpClocks(): void {
   const RealDate = Date;
   replace(RealDate, "now", ({ clock }) => clock.wallMs());
-  // Its instances are those of the real one, and so is all else of it.
+  // A proxy, so that instances and static members are those of the real `Date`.
   const VirtualDate = new Proxy(RealDate, {
     construct: (target, words, newTarget) =>
       Reflect.construct(target, words.length === 0 ? [RealDate.now()] : words, newTarget) as Date,
@@ -134,7 +134,7 @@ function setUpChance(): void {
   });
 }
 
-/** In [0, 1), with the 53 bits that a number has. */
+/** Returns a number in [0, 1) with 53 random bits. */
 function fraction({ random }: UserProcess): number {
   return ((random.uint32() >>> 5) * 2 ** 26 + (random.uint32() >>> 6)) / 2 ** 53;
 }

@@ -1,12 +1,12 @@
-// Node's timers in virtual time, for code that uses them as it does in production.
+// Node's timer API in virtual time.
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Timer } from "../../kernel/ports.ts";
 import type { UserProcess } from "./user-process.ts";
 
-/** Longer ones would be 1 ms in Node. */
+/** Node replaces longer delays with 1 ms. */
 const DELAY_MS_MAX = 2_147_483_647;
 
-/** What `setTimeout`, `setInterval` and `setImmediate` give. */
+/** The handle returned by `setTimeout`, `setInterval` and `setImmediate`. */
 export class VirtualTimer {
   readonly #process: UserProcess;
   readonly #delayMs: number;
@@ -20,7 +20,7 @@ export class VirtualTimer {
     this.#process = process;
     this.#delayMs = delayMs;
     this.#isRepeated = isRepeated;
-    // Whatever else its caller keeps in such storages.
+    // Preserves the caller's other AsyncLocalStorage contexts.
     const enter = AsyncLocalStorage.snapshot();
     this.#action = () => enter(action);
     this.#start();
@@ -41,7 +41,7 @@ export class VirtualTimer {
     return this;
   }
 
-  /** One that has fired begins again, as Node's do. */
+  /** Restarts the timer even if it has fired, as Node does. */
   refresh(): this {
     if (this.#isClosed) return this;
     this.#timer?.cancel();
@@ -68,18 +68,18 @@ export class VirtualTimer {
   }
 }
 
-/** As Node reads it. */
+/** Coerces a delay as Node does. */
 export function delayOf(given: unknown): number {
   const delay = Number(given);
   return delay >= 1 && delay <= DELAY_MS_MAX ? delay : 1;
 }
 
-/** Of the functions of `node:timers/promises`. */
+/** Options of the functions in `node:timers/promises`. */
 export interface Sleep {
   readonly signal?: AbortSignal;
 }
 
-/** Resolves after so long in virtual time, as the functions of `node:timers/promises` do. */
+/** `setTimeout` of `node:timers/promises`, in virtual time. */
 export function sleep<Value>(
   process: UserProcess,
   delayMs: number,

@@ -1,7 +1,7 @@
-// For agents whose tasks need no files, no networks of their own and no checks over them.
+// Stubs for agents whose tasks use no downloads, container networks or probes.
 import type { AgentOptions } from "../../agents/agent-types.ts";
 
-const none = () => Promise.reject(new Error("there is nothing of the kind here"));
+const none = () => Promise.reject(new Error("not supported by this simulated agent"));
 
 export const absentEdges: Pick<AgentOptions, "fetcher" | "networks" | "probes"> = {
   fetcher: { fetch: async () => undefined },

@@ -1,15 +1,15 @@
-// The one queue of everything that is going to happen in a simulated world, in virtual time. Events run one after the
-// other; between two of them all promises that are ready are settled, so that a run depends on the seed alone.
+// The event queue of a simulation, in virtual time. Events run one at a time, and all ready promises settle between two
+// events, so a run depends only on the seed.
 import { heapPop, heapPush } from "../../kernel/heap.ts";
 
 /** Microseconds of virtual time. */
 export type Micros = number;
 
-/** One life of a process or machine: when it ends, everything that was to happen in its name does not happen. */
+/** One incarnation of a process or machine. When it ends, its pending events are dropped. */
 export interface Life {
   readonly name: string;
   alive: boolean;
-  /** It is stopped, as by SIGSTOP, and nothing happens in its name until then. */
+  /** Its events are deferred until this time, as after SIGSTOP. */
   pausedUntil?: Micros;
 }
 
@@ -21,23 +21,23 @@ export interface ScheduledEvent {
 }
 
 export interface LoopWatcher {
-  /** Before the action of each event. */
+  /** Called before each event's action. */
   before(event: ScheduledEvent): void;
-  /** After the action and all that it settled. */
+  /** Called after the action and the promises that it settled. */
   after(life: Life): void;
-  /** The action threw, or a promise was rejected and nobody took notice. */
+  /** Called on an exception in the action or an unhandled rejection. */
   failed(error: unknown, life: Life): void;
-  /** Asked before each event: time stands still for something that goes on in the real world. Never, if left out. */
+  /** Checked before each event. Virtual time is frozen while it returns true, for example during real I/O. */
   isHeld?(): boolean;
 }
 
-/** Node's own, whoever takes its place in the global object. */
+/** Captured before the global is patched. */
 const { setImmediate } = globalThis;
-/** Immediates queued at a time: Node settles promises between two of them without a turn of its own event loop. */
+/** Immediates queued per batch. Node settles promises between two immediates without a full event-loop tick. */
 const IMMEDIATES_PER_TURN = 256;
 
 export class EventLoop {
-  /** Whose event ran last in this thread: what nobody catches comes of it. */
+  /** The loop that last ran an event in this thread. Uncaught errors are attributed to it. */
   static #newest: EventLoop | null = null;
   now: Micros = 0;
   events = 0;
@@ -46,7 +46,7 @@ export class EventLoop {
   #stopped = false;
   #current: Life | null = null;
 
-  /** @param delay not negative */
+  /** @param delay a negative delay counts as 0 */
   schedule(delay: Micros, life: Life, action: () => void): ScheduledEvent {
     const event = { at: this.now + Math.max(0, Math.round(delay)), order: this.#order++, life, action };
     heapPush(this.#heap, event, isBefore);
@@ -57,17 +57,17 @@ export class EventLoop {
     event.action = null;
   }
 
-  /** The event that is running turned out to be this one's: a frame has reached its receiver. */
+  /** Attributes the current event to `life`, for example when a frame reaches its receiver. */
   attribute(life: Life): void {
     if (this.#current !== null) this.#current = life;
   }
 
-  /** Ends `run` after the event that is running. */
+  /** Ends `run` after the current event. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** Runs events until the moment, or until stopped. Resolves when all that the last event began has settled. */
+  /** Runs events until the given time or until stopped. Resolves when the last event's promises have settled. */
   run(until: Micros, watcher: LoopWatcher): Promise<void> {
     this.#stopped = false;
     const onUncaught = (error: unknown): void => {
@@ -106,7 +106,7 @@ export class EventLoop {
     }
   }
 
-  /** What the event before began has settled by now. */
+  /** Notifies the watcher about the previous event, whose promises have settled by now. */
   #settle(watcher: LoopWatcher): void {
     const last = this.#current;
     this.#current = null;

@@ -1,24 +1,24 @@
-// The clock of one process in a simulated world: its machine's oscillator runs a little fast or slow, its wall clock is
-// off and is stepped now and then, and timers fire a little late, as they do in life.
+// The clock of a simulated process. The machine's oscillator drifts, its wall clock has an offset and can jump, and
+// timers fire slightly late.
 import { asMillis, type Millis } from "../../kernel/ids.ts";
 import type { Clock, Random, Timer } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
 import type { EventLoop, Life, Micros } from "./event-loop.ts";
 
-/** What a machine's clocks are like; it outlives the processes on it. */
+/** A machine's clock drift and offset. Outlives the processes on the machine. */
 export interface Oscillator {
-  /** Seconds of its own in one second of virtual time; close to 1. */
+  /** Local seconds per second of virtual time; close to 1. */
   readonly rate: number;
-  /** What its wall clock is ahead of virtual time. Milliseconds. */
+  /** Milliseconds by which the wall clock is ahead of virtual time. */
   wallOffsetMs: number;
 }
 
-/** Virtual time 0 on a wall clock that is right: 2026-01-01T00:00:00Z. */
+/** Virtual time 0 on an accurate wall clock: 2026-01-01T00:00:00Z. */
 const EPOCH_MS = 1_767_225_600_000;
-/** Timers fire up to this much late. */
+/** Maximum timer lateness. */
 const LATENESS_US_MAX = 300;
 
-/** A wall clock that nobody ever set, on that machine. Milliseconds since the epoch. */
+/** The machine's wall clock without offset or jumps, in milliseconds since the epoch. */
 export function steadyMs(now: Micros, { rate }: Oscillator): number {
   return Math.floor(EPOCH_MS + (now / 1_000) * rate);
 }

@@ -1,4 +1,4 @@
-// A file of the virtual disk, opened by one process.
+// An open file on the simulated disk.
 
 import type { DiskFile, Random } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
@@ -19,19 +19,19 @@ export type DiskOperation =
   | "sync"
   | "close";
 
-/** An operation of a process: what happens when it begins, and what only when it completes. */
+/** A disk operation, split into the effect at its start and the effect at its completion. */
 export interface Step<Value> {
   readonly operation: DiskOperation;
   readonly path: string;
-  /** The code of the error with which it must fail, if any. */
+  /** Returns the error code if the operation must fail. */
   readonly refuse?: () => string | undefined;
   readonly begin?: () => void;
-  /** Runs in place of `begin` if it fails. */
+  /** Runs instead of `start` if the operation fails. */
   readonly fail?: () => void;
   readonly complete: () => Value;
 }
 
-/** Performs steps in the name of one process. */
+/** Executes steps on behalf of one process. */
 export type Run = <Value>(step: Step<Value>) => Promise<Value>;
 
 export interface OpenedSimFile {
@@ -39,9 +39,9 @@ export interface OpenedSimFile {
   readonly random: Random;
   readonly path: string;
   readonly file: SimFile;
-  /** False for a disk that says of a sync that it is done and does nothing. */
+  /** False if the disk acknowledges syncs without making anything durable. */
   readonly isHonest: () => boolean;
-  /** True if the disk can hold this file grown to that size. */
+  /** True if the disk has space for the file to grow to that size. */
   readonly hasRoom: (size: number) => boolean;
 }
 
@@ -76,7 +76,7 @@ export function openSimFile({ run, random, path, file, isHonest, hasRoom }: Open
   };
 }
 
-/** A failed write has written some of its first sectors. */
+/** A failed write may have written some of its leading sectors. */
 function writeSome(file: SimFile, random: Random, offset: number, bytes: Uint8Array): void {
   const length = simSectorBytes * below(random, Math.ceil(bytes.length / simSectorBytes));
   if (length > 0) file.write(offset, bytes.subarray(0, length));

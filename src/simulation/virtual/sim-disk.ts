@@ -1,5 +1,5 @@
-// A virtual disk for deterministic simulation: the twin of the real one in src/host, with latencies, errors and losses
-// of power decided by a seed. It outlives the processes that use it: each start of a process mounts it anew.
+// A simulated implementation of the disk in src/host. The seed determines latencies, errors and the effect of a power
+// loss. The disk outlives processes; each new process mounts it again.
 import type { Clock, Disk, DiskFile, Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick } from "../../kernel/random.ts";
 import type { DiskOperation, Run, Step } from "./sim-disk-file.ts";
@@ -12,14 +12,14 @@ export interface Range {
 }
 
 export interface DiskFaults {
-  /** Of every operation but syncs, whole milliseconds. */
+  /** Latency of every operation except syncs, in whole milliseconds. */
   readonly latencyMs: Range;
   readonly syncLatencyMs: Range;
-  /** 0 to 1, for each read, write and sync. */
+  /** Per operation, from 0 to 1, like the next two. */
   readonly readErrorProbability: number;
   readonly writeErrorProbability: number;
   readonly syncErrorProbability: number;
-  /** A write that would need more fails with ENOSPC, having written a part. */
+  /** A write that exceeds the capacity fails with ENOSPC after a partial write. */
   readonly capacityBytes: number;
 }
 
@@ -38,21 +38,21 @@ const noFaults: DiskFaults = {
   capacityBytes: Number.POSITIVE_INFINITY,
 };
 
-/** Something that happens in the middle of a process's work with its disk: the place where crashes hurt. */
+/** An action, typically a crash, that is triggered in the middle of a process's disk I/O. */
 export interface Interruption {
-  /** Operations from now on until it happens. */
+  /** Number of operations to let pass first. */
   operations: number;
-  /** Before the operation has any effect; when it has taken effect and is not completed; or after its completion. */
+  /** Before the operation takes effect, between its effect and its completion, or after its completion. */
   readonly moment: "before" | "within" | "after";
-  /** After completion the process goes on for so many turns of its promises. */
+  /** For "after": the number of microtasks for which the process keeps running. */
   readonly turns: number;
   readonly action: () => void;
 }
 
-/** Why operations do not complete: the disk hangs, or the process is stopped and would not notice. */
+/** Why operations do not complete: the disk hangs, or the process is paused. */
 type StallCause = "hang" | "pause";
 
-/** A change of a folder that is not durable yet. */
+/** A directory change that is not durable yet. */
 interface NameChange {
   readonly id: number;
   readonly directory: string;
@@ -60,7 +60,7 @@ interface NameChange {
 }
 
 export class SimDisk {
-  /** For tests: syncs succeed and make nothing durable. */
+  /** For tests: syncs succeed but make nothing durable. */
   liesAboutSyncs = false;
   readonly #random: Random;
   readonly #clock: Clock;
@@ -75,7 +75,7 @@ export class SimDisk {
   readonly #stalledBy = new Set<StallCause>();
   #stalled: (() => void)[] = [];
   #interruption: Interruption | null = null;
-  /** Its operation has begun. */
+  /** The interruption whose operation has started. */
   #happening: Interruption | null = null;
 
   constructor(options: SimDiskOptions) {
@@ -84,7 +84,7 @@ export class SimDisk {
     this.#faults = { ...noFaults, ...options.faults };
   }
 
-  /** The disk as a newly started process sees it. Its operations never resolve after a later crash or kill. */
+  /** Returns the disk for a newly started process. Its operations never resolve after a later crash or kill. */
   mount(): Disk {
     const incarnation = this.#incarnation;
     const run = <Value>(step: Step<Value>): Promise<Value> => this.#run(incarnation, step);
@@ -118,7 +118,7 @@ export class SimDisk {
     };
   }
 
-  /** Loss of power: the process is gone, and of what was not synced the seed decides what is left. */
+  /** Power loss: the process dies, and the seed determines which unsynced changes survive. */
   crash(): void {
     this.#incarnation += 1;
     this.#forgetStalled();
@@ -128,7 +128,7 @@ export class SimDisk {
     for (const file of new Set(this.#names.values())) file.crash(this.#random);
   }
 
-  /** The process is gone, the machine runs on: what was written is there, but not more durable than before. */
+  /** The process dies but the machine stays up: unsynced writes remain visible and remain unsynced. */
   kill(): void {
     this.#incarnation += 1;
     this.#forgetStalled();
@@ -139,15 +139,15 @@ export class SimDisk {
   }
 
   /**
-   * Once, at an operation yet to come. It takes the place of an older one that has not happened yet, also of one that
-   * waits for the completion of an operation that hangs; null only takes that back.
+   * Schedules a one-time interruption. It replaces a pending one, even if that is waiting for a hanging operation to
+   * complete. Null cancels the pending one.
    */
   interrupt(interruption: Interruption | null): void {
     this.#interruption = interruption;
     this.#happening = null;
   }
 
-  /** All is gone, as on a disk that is new. For a machine that is off. */
+  /** Erases the disk. The machine must be off. */
   wipe(): void {
     this.#incarnation += 1;
     this.#forgetStalled();
@@ -157,7 +157,7 @@ export class SimDisk {
     this.#directories = new Set([""]);
   }
 
-  /** Replaces all content by these files, durably, as a restore from a disk snapshot does. For a machine that is off. */
+  /** Durably replaces the contents with these files, like a restore from a disk snapshot. The machine must be off. */
   restore(files: ReadonlyMap<string, Uint8Array>): void {
     this.wipe();
     for (const [path, bytes] of files) {
@@ -170,7 +170,7 @@ export class SimDisk {
     this.#durableNames = new Map(this.#names);
   }
 
-  /** Decay of one sector of one file that has content. @returns where, or null if there is nothing that could decay */
+  /** Corrupts one sector of a non-empty file. @returns the location, or null if all files are empty */
   rot(): string | null {
     const files = this.paths().filter((path) => (this.#names.get(path)?.size ?? 0) > 0);
     if (files.length === 0) return null;
@@ -184,22 +184,22 @@ export class SimDisk {
     return `${path} sector ${sector}`;
   }
 
-  /** The next such operation on a path that contains this text fails. @param code such as "EIO" */
+  /** Fails the next such operation on a path that contains `path`. @param code such as "EIO" */
   failNext(operation: DiskOperation, path = "", code = "EIO"): void {
     this.#planned.push({ operation, path, code });
   }
 
-  /** Takes back what `failNext` planned and what has not happened yet. */
+  /** Cancels the pending failures of `failNext`. */
   failNoMore(): void {
     this.#planned = [];
   }
 
-  /** From now on operations take effect but do not complete. A new process begins without any such cause. */
+  /** From now on, operations take effect but do not complete. A new process starts without stalls. */
   stall(cause: StallCause = "hang"): void {
     this.#stalledBy.add(cause);
   }
 
-  /** Without another cause, all that waited completes, in its order, as soon as time goes on. */
+  /** Removes one cause. If no cause remains, the stalled operations complete in order. */
   resume(cause: StallCause = "hang"): void {
     this.#stalledBy.delete(cause);
     if (this.#stalledBy.size > 0) return;
@@ -208,18 +208,18 @@ export class SimDisk {
     for (const complete of waiting) this.#clock.after(0, complete);
   }
 
-  /** Decay of stored bytes: flips the bits of `mask` in one byte. */
+  /** Flips the bits of `mask` in one stored byte. */
   corrupt(path: string, offset: number, mask: number): void {
     this.#names.get(normal(path))?.flip(offset, mask);
   }
 
-  /** What a read would see. */
+  /** The file's contents as a read would return them. */
   bytesOf(path: string): Uint8Array | undefined {
     const file = this.#names.get(normal(path));
     return file?.read(0, file.size);
   }
 
-  /** The disk as a checker reads it: at once, without faults. What it writes goes nowhere. */
+  /** A read-only view for checkers, without latency or faults. Writes are discarded. */
   asItIs(): Disk {
     const nothing = async (): Promise<void> => undefined;
     const bytesAt = (path: string): Uint8Array => this.bytesOf(path) ?? new Uint8Array(0);
@@ -247,7 +247,7 @@ export class SimDisk {
     return used;
   }
 
-  /** All files, in the order of their paths. */
+  /** The sorted paths of all files. */
   paths(): readonly string[] {
     return [...this.#names.keys()].sort();
   }
@@ -293,7 +293,7 @@ export class SimDisk {
     interruption.action();
   }
 
-  /** Lets the step take effect; returns its failure, if it has one. */
+  /** Applies the step's effect and returns its error, if any. */
   #begin<Value>(step: Step<Value>): Error | undefined {
     const code = step.refuse?.();
     const failure =
@@ -348,7 +348,7 @@ export class SimDisk {
     return openSimFile({ run, random: this.#random, path, file, isHonest, hasRoom });
   }
 
-  /** The file with this name, made if there is none. */
+  /** Returns the file, creating it if it does not exist. */
   #find(path: string): SimFile {
     const found = this.#names.get(path);
     if (found !== undefined) return found;
@@ -416,12 +416,12 @@ function settle<Value>(
   }
 }
 
-/** As Node reports it: a text and the system's name of the error in `code`. */
+/** An error in Node's format, with the errno name in `code`. */
 function diskError(code: string, operation: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${operation} '${path}'`), { code });
 }
 
-/** The root is "" or ".". */
+/** Normalizes a path. Both "" and "." mean the root. */
 function normal(path: string): string {
   return path
     .split("/")

@@ -1,21 +1,21 @@
-// The content of one file of a virtual disk: what reads see, what would survive a loss of power, and the writes between.
+// One file of the simulated disk: its cached contents, its durable contents, and the unsynced writes.
 
 import type { Random } from "../../kernel/ports.ts";
 import { chance } from "../../kernel/random.ts";
 
-/** A disk keeps or loses unsynced bytes in this unit. */
+/** The unit in which unsynced writes survive or are lost. */
 export const simSectorBytes = 512;
 
 type Change =
   | { readonly kind: "write"; readonly id: number; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly kind: "truncate"; readonly id: number; readonly size: number };
 
-/** A page of which nothing but zeros was written takes no memory: a log allocates its files long before it fills them. */
+/** All-zero pages use no memory, because the log preallocates its files. */
 const PAGE_BYTES = 16 * simSectorBytes;
-/** Zeros for whoever needs some: thousands of agents take room for their checkpoints at once. */
+/** A shared zero buffer, because thousands of agents preallocate their checkpoints at the same time. */
 const ZEROS = new Uint8Array(64 * PAGE_BYTES);
 
-/** Bytes that grow. */
+/** A sparse, growable byte array. */
 class Content {
   #pages: (Uint8Array | undefined)[] = [];
   #size = 0;
@@ -98,7 +98,7 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return isZero(bytes) ? ZEROS.subarray(0, bytes.length) : bytes.slice();
 }
 
-/** One inode: it lives on while it is open or has a name. */
+/** An inode. It exists while it is open or linked. */
 export class SimFile {
   #durable = new Content();
   #cached = new Content();
@@ -121,7 +121,7 @@ export class SimFile {
     this.#change({ kind: "truncate", id: ++this.#changes, size });
   }
 
-  /** The changes made until now: what a sync that begins now will make durable. */
+  /** Returns a marker for the changes so far, which a sync that starts now will make durable. */
   mark(): number {
     return this.#changes;
   }
@@ -131,19 +131,19 @@ export class SimFile {
     this.#unsynced = this.#changes === mark ? [] : this.#unsynced.filter((change) => change.id > mark);
   }
 
-  /** A failed sync: the cache says that all is written, the disk never got it, and the next sync will not try again. */
+  /** A failed sync marks the pages clean although they never reached the disk, so the next sync does not retry them. */
   syncFailed(mark: number): void {
     this.#unsynced = this.#unsynced.filter((change) => change.id > mark);
   }
 
-  /** Loss of power: each unsynced change is kept, lost or, if a write, torn. */
+  /** Power loss: each unsynced change survives, is lost or, if it is a write, is torn. */
   crash(random: Random): void {
     for (const change of this.#unsynced) this.#settle(change, random);
     this.#unsynced = [];
     this.#cached = this.#durable.copy();
   }
 
-  /** Decay: changes what is stored, as no write would. */
+  /** Bit rot: changes both the durable and the cached contents. */
   flip(offset: number, mask: number): void {
     this.#durable.flip(offset, mask);
     this.#cached.flip(offset, mask);
@@ -165,7 +165,7 @@ export class SimFile {
   }
 }
 
-/** The write cut at the borders of sectors. */
+/** Splits a write at sector boundaries. */
 function sectors(offset: number, bytes: Uint8Array): { offset: number; bytes: Uint8Array }[] {
   const parts: { offset: number; bytes: Uint8Array }[] = [];
   for (let at = 0; at < bytes.length; ) {

@@ -1,5 +1,5 @@
-// A virtual network of named hosts: the twin of TCP behind the Network port. Frames of one connection arrive in order or
-// not at all; connections overtake each other, break, and hang while a path between two hosts is cut.
+// A simulated TCP network of named hosts that implements `Network`. Frames on one connection arrive in order or not at
+// all. Connections overtake each other, break, and stall while the path between two hosts is cut.
 import type { Connection, ConnectionHandler, Listener, Network, Random } from "../../kernel/ports.ts";
 import { below, chance } from "../../kernel/random.ts";
 import type { EventLoop, Life, Micros } from "./event-loop.ts";
@@ -7,13 +7,13 @@ import type { Trace } from "./trace.ts";
 
 export interface NetworkOptions {
   readonly latencyUs: { readonly low: number; readonly high: number };
-  /** A frame that waits so long because the path is cut breaks its connection. */
+  /** A connection breaks when a frame has waited this long on a cut path. */
   readonly giveUpMs: { readonly low: number; readonly high: number };
 }
 
-/** A dial that has no answer by then has failed. */
+/** The connect timeout. */
 const DIAL_TIMEOUT_US = 2_000_000;
-/** No frame is later than that: TCP sends it again, and the path may be another by then. */
+/** Upper bound on latency: TCP would retransmit, possibly over another route. */
 const LATENCY_US_MAX = 10_000_000;
 
 type Item =
@@ -21,7 +21,7 @@ type Item =
   | { readonly kind: "frame"; readonly bytes: Uint8Array }
   | { readonly kind: "close"; readonly reason: string };
 
-/** One side of a connection, and the way of what it sends. */
+/** One endpoint of a connection, with its outgoing queue. */
 interface End {
   readonly host: string;
   readonly life: Life;
@@ -29,13 +29,13 @@ interface End {
   peer: End | null;
   handler: ConnectionHandler;
   state: "opening" | "open" | "closed";
-  /** Sent before the connection was open. */
+  /** Frames sent before the connection was open. */
   readonly unsent: Uint8Array[];
-  /** Under way, oldest first. */
+  /** In flight, oldest first. */
   readonly sent: Item[];
   sentBytes: number;
   lastArrival: Micros;
-  /** The path was found cut: nothing moves until it is mended. */
+  /** The path is cut, and delivery waits until it is restored. */
   stalled: boolean;
 }
 
@@ -56,27 +56,27 @@ export class SimNetwork {
   readonly #parts: NetworkParts;
   readonly #ports = new Map<string, OpenPort>();
   readonly #ends = new Set<End>();
-  /** `from>to` of the paths that carry nothing. */
+  /** The cut paths, as `from>to`. */
   readonly #cut = new Set<string>();
-  /** Each a part of the hosts that hears nothing of the others, nor they of it. */
+  /** Sets of hosts that are partitioned from all others, in both directions. */
   readonly #apart = new Set<ReadonlySet<string>>();
-  /** How many times slower than usual a path is. */
+  /** Latency factor by path. */
   readonly #slow = new Map<string, number>();
   readonly #darkHosts = new Set<string>();
   readonly #network: Life = { name: "network", alive: true };
-  /** Other addresses of open ports: as they are dialled, and what they stand for. */
+  /** Maps a dialed address to the address of the listener. */
   readonly aliases = new Map<string, string>();
-  /** For tests: what arrives in place of a frame; null loses it without a trace. */
+  /** For tests: replaces a frame on arrival. Returning null drops it silently. */
   tamper: ((from: string, to: string, frame: Uint8Array) => Uint8Array | null) | null = null;
 
-  /** Sees each frame that arrives. */
+  /** Observes every delivered frame. */
   watch: ((from: string, to: string, frame: Uint8Array) => void) | null = null;
 
   constructor(parts: NetworkParts) {
     this.#parts = parts;
   }
 
-  /** The network as one process on a host sees it. */
+  /** Returns the network for one process on a host. */
   port(host: string, life: Life): Network {
     return {
       dial: (address, handler) => this.#dial(host, life, address, handler),
@@ -84,7 +84,7 @@ export class SimNetwork {
     };
   }
 
-  /** Nothing goes from one host to the other; the other way is another path. */
+  /** Cuts the path in one direction only. */
   cut(from: string, to: string): void {
     this.#cut.add(`${from}>${to}`);
   }
@@ -93,7 +93,7 @@ export class SimNetwork {
     if (this.#cut.delete(`${from}>${to}`)) this.#resume((end) => end.host === from && end.peerHost === to);
   }
 
-  /** Cuts these hosts off from all others. @returns what ends it */
+  /** Partitions these hosts from all others. @returns a function that heals the partition */
   part(hosts: ReadonlySet<string>): () => void {
     this.#apart.add(hosts);
     return () => {
@@ -113,7 +113,7 @@ export class SimNetwork {
     this.#resume(() => true);
   }
 
-  /** A process ended: its machine closes its connections, and of what was under way a part arrives. */
+  /** The kernel closes the connections of a dead process. Some frames in flight may be lost. */
   processEnded(life: Life): void {
     this.#closePorts(life);
     for (const end of [...this.#ends]) {
@@ -123,7 +123,7 @@ export class SimNetwork {
     }
   }
 
-  /** A machine went dark: nobody is told. */
+  /** The machine lost power. Its peers are not notified. */
   wentDark(host: string, life: Life): void {
     this.#darkHosts.add(host);
     this.#closePorts(life);
@@ -135,8 +135,8 @@ export class SimNetwork {
   }
 
   /**
-   * Breaks one connection, as a router in between that lost its table does. False if there is none.
-   * @param host one that it comes from or leads to; any if left out
+   * Resets one connection, like a router that lost its NAT table. Returns false if there is none.
+   * @param host restricts the choice to connections from or to this host
    */
   breakOne(host?: string): boolean {
     const isMeant = ({ state, host: from, peerHost }: End): boolean =>
@@ -169,7 +169,7 @@ export class SimNetwork {
     address: string,
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<Listener> {
-    // A process that was killed between two turns of its promises goes no further.
+    // A process that was killed between two microtasks must not continue.
     if (!life.alive) return new Promise(() => undefined);
     if (this.#ports.has(address)) throw new Error(`EADDRINUSE: ${address}`);
     this.#ports.set(address, { life, host, accept });
@@ -261,7 +261,7 @@ export class SimNetwork {
     const { loop } = this.#parts;
     const { pausedUntil = 0 } = peer.life;
     if (pausedUntil > loop.now) {
-      // The operating system has it, and the process reads it when it goes on.
+      // The kernel buffers the frame until the process resumes.
       loop.schedule(pausedUntil - loop.now, this.#network, () => this.#arrive(from));
       return;
     }
@@ -303,7 +303,7 @@ export class SimNetwork {
     for (const bytes of end.unsent.splice(0)) this.#send(end, { kind: "frame", bytes });
   }
 
-  /** The other side knows nothing of this connection any more. */
+  /** Resets a connection that the peer no longer knows. */
   #reset(from: End, peer: End): void {
     const { loop } = this.#parts;
     loop.schedule(this.#latency(peer.host, from.host), from.life, () =>
@@ -334,7 +334,7 @@ export class SimNetwork {
     }
   }
 
-  /** This side is done; the other one is told after what was sent before. */
+  /** Closes this endpoint. The peer is notified after the frames already sent. */
   #close(end: End, reason: string): void {
     if (end.state === "closed") return;
     end.state = "closed";
@@ -342,7 +342,7 @@ export class SimNetwork {
     else this.#send(end, { kind: "close", reason });
   }
 
-  /** This side is done and the other one hears nothing of it. */
+  /** Closes this endpoint without notifying the peer. */
   #forget(end: End): void {
     end.state = "closed";
     end.stalled = false;
@@ -370,7 +370,7 @@ export class SimNetwork {
     const { random, options } = this.#parts;
     const { low, high } = options.latencyUs;
     const usual = low + below(random, high - low + 1);
-    // One frame in thirty is late, so that connections overtake each other by more than their usual spread.
+    // One frame in thirty is delayed, so that connections overtake each other by more than the usual jitter.
     const late = below(random, 30) === 0 ? 1 + below(random, 20) : 1;
     const slow = this.#slow.size > 0 ? (this.#slow.get(`${from}>${to}`) ?? 1) : 1;
     return Math.min(usual * late * slow, LATENCY_US_MAX);

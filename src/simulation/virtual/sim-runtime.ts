@@ -1,5 +1,5 @@
-// Containers of one machine, running in virtual time: the twin of containerd behind the Runtime port. They outlive the
-// agent process; a loss of power ends them all without a trace.
+// A simulated container runtime for one machine, in place of containerd. Containers outlive the agent process; a power
+// loss removes them all.
 import type {
   ContainerExit,
   ContainerSpec,
@@ -13,23 +13,23 @@ import type { Random } from "../../kernel/ports.ts";
 import { between, chance } from "../../kernel/random.ts";
 import type { EventLoop, Life } from "./event-loop.ts";
 
-/** What a simulated command does. */
+/** The behavior of a simulated command. */
 export interface Conduct {
-  /** How long it runs; Infinity for one that somebody has to end. Milliseconds. */
+  /** Run time in milliseconds; Infinity runs until killed. */
   readonly runMs: number;
   readonly exitCode: number;
-  /** From SIGTERM to its end; -1 for a command that takes no notice. Milliseconds. */
+  /** Milliseconds from SIGTERM to exit; -1 ignores SIGTERM. */
   readonly termMs: number;
 }
 
-/** By these variables of its environment a command says itself what it does. */
+/** The environment variables with which a task specifies its own behavior. */
 export const COMMAND_VARIABLES = {
   runMs: "SIM_RUN_MS",
   exitCode: "SIM_EXIT_CODE",
   termMs: "SIM_TERM_MS",
 } as const satisfies Record<keyof Conduct, string>;
 
-/** One that says nothing ends at once. */
+/** A command without these variables exits immediately. */
 export function conductFromEnvironment({ environment }: Pick<ContainerSpec, "environment">): Conduct {
   const numberOf = (name: keyof Conduct): number => Number(environment[COMMAND_VARIABLES[name]] ?? 0);
   return { runMs: numberOf("runMs"), exitCode: numberOf("exitCode"), termMs: numberOf("termMs") };
@@ -44,15 +44,15 @@ export interface SimContainer {
   readonly pid: number;
   readonly conduct: Conduct;
   readonly life: Life;
-  /** Null while it runs. */
+  /** Null while the container is running. */
   waitStatus: number | null;
-  /** The agent has asked for its end. */
+  /** The agent has sent a signal. */
   signalled: boolean;
 }
 
 export interface RuntimeFaults {
   readonly launchMs: { readonly low: number; readonly high: number };
-  /** 0 to 1. */
+  /** Probability, from 0 to 1. */
   readonly launchFailure: number;
 }
 
@@ -63,20 +63,20 @@ export interface ContainerObserver {
   removed(container: SimContainer): void;
 }
 
-/** What a broken runtime does: for tests of the checkers. */
+/** Deliberate runtime bugs, for testing the checkers. */
 export interface RuntimeSabotage {
-  /** Containers of which it loses all trace when they have started. */
+  /** Selects containers that vanish after they start. */
   forgets?: (container: SimContainer) => boolean;
-  /** Containers that it starts twice. */
+  /** Selects containers that are started twice. */
   repeats?: (container: SimContainer) => boolean;
-  /** The wait status that it reports, given the true one. */
+  /** Maps the true wait status to the reported one. */
   misreports?: (waitStatus: number) => number;
 }
 
 interface Mounted {
   readonly life: Life;
   handler: ((exit: ContainerExit) => void) | null;
-  /** What this process of the agent has started or taken over: their ends are reported to it. */
+  /** The containers that this agent process launched or recovered. Their exits are reported to it. */
   readonly watched: Set<ContainerId>;
 }
 
@@ -107,7 +107,7 @@ export class SimRuntime {
     this.#parts.faults = faults;
   }
 
-  /** The runtime as a newly started process of the agent sees it. */
+  /** Returns the runtime for a newly started agent process. */
   mount(life: Life): Runtime {
     const mounted: Mounted = { life, handler: null, watched: new Set() };
     this.#mounted = mounted;
@@ -131,7 +131,7 @@ export class SimRuntime {
   loseAll(): void {
     for (const container of this.containers.values()) {
       container.life.alive = false;
-      // Also of one that has exited: the runtime's record of it is gone with the rest.
+      // Includes containers that have already exited, because the runtime's record of them is lost too.
       this.#parts.observer.ended(container, "power");
     }
     this.containers.clear();
@@ -141,7 +141,7 @@ export class SimRuntime {
     return [...this.containers.values()].filter(({ waitStatus }) => waitStatus === null);
   }
 
-  /** What has not started when the agent's process ends does not start. */
+  /** A pending launch is dropped if the agent process dies. */
   #launch(mounted: Mounted, spec: ContainerSpec): Promise<ContainerStarted> {
     const { loop, random, faults } = this.#parts;
     const fails = chance(random, faults.launchFailure);

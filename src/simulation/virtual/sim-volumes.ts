@@ -1,16 +1,16 @@
-// Directories of persistent volumes on one simulated machine. What an operation has done when it resolves is durable; a
-// process that dies before that may have done it or not.
+// The persistent volume directories of a simulated machine. An operation is durable once it resolves; if the process
+// dies earlier, it may or may not have taken effect.
 import type { Volumes } from "../../agents/ports.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between, chance } from "../../kernel/random.ts";
 import type { EventLoop, Life } from "./event-loop.ts";
 
 const OPERATION_US = { low: 10, high: 50_000 } as const;
-/** 0 to 1. */
+/** Probability that an operation fails. */
 const FAILURE = 0.05;
 
 export class SimVolumes {
-  /** By path: a number that no other directory ever had, in place of what tasks would write there. */
+  /** Maps each path to a unique number, which stands for the data that tasks would write there. */
   readonly folders = new Map<string, number>();
   readonly #loop: EventLoop;
   readonly #random: Random;
@@ -37,7 +37,7 @@ export class SimVolumes {
     };
   }
 
-  /** What it does is done at some moment of the time that it takes. */
+  /** The operation takes effect at a random point within its latency. */
   #operate(life: Life, work: () => void): Promise<void> {
     const fails = chance(this.#random, this.#failure);
     const totalUs = between(this.#random, OPERATION_US.low, OPERATION_US.high);

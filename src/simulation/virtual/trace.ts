@@ -1,12 +1,12 @@
-// A fingerprint of everything that happened in a run, and the lines of it when somebody wants to read them. Two runs of
-// one seed have the same fingerprint, or something in them depended on more than the seed.
+// Hashes everything that happens in a run and optionally prints it. Two runs of one seed have the same hash unless the
+// code is nondeterministic.
 
 export class Trace {
   #low = 0x811c9dc5;
   #high = 0x9e3779b9;
   readonly #print: ((who: string, what: string, facts: () => unknown) => void) | null;
 
-  /** @param print called for each line if somebody reads them; facts are made only then */
+  /** @param print called for each line; log fields are computed only if it asks for them */
   constructor(print: ((who: string, what: string, facts: () => unknown) => void) | null = null) {
     this.#print = print;
   }
@@ -29,7 +29,7 @@ export class Trace {
     this.#mix(value.length);
   }
 
-  /** Something worth a line. @param facts made only when lines are read: they are no part of the fingerprint */
+  /** Records a log line. @param fields computed only for printing; not part of the hash */
   line(who: string, what: string, facts: () => unknown = () => ({})): void {
     this.text(who);
     this.text(what);

@@ -1,4 +1,4 @@
-// What the virtual disk is asked to do to a process in the middle of its work, and how that is taken back.
+// Interruptions and stalls of the simulated disk, and how they are canceled.
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { type Interruption, SimDisk } from "../../../src/simulation/virtual/sim-disk.ts";
@@ -9,9 +9,9 @@ const MOMENTS = ["before", "within", "after"] as const;
 interface Subject {
   readonly disk: SimDisk;
   readonly begin: () => Promise<unknown>;
-  /** One operation of a process, to its end; rejects if that cannot come. */
+  /** Runs one operation to completion. Rejects if it never completes. */
   readonly operate: () => Promise<unknown>;
-  /** Until nothing is left to happen. */
+  /** Runs until no events are left. */
   readonly rest: () => Promise<void>;
 }
 
@@ -35,7 +35,7 @@ function interruption(moment: Interruption["moment"], action: () => void): Inter
 }
 
 describe("an interruption", () => {
-  test.each(MOMENTS)("happens once, %s an operation", async (moment) => {
+  test.each(MOMENTS)("fires once, %s an operation", async (moment) => {
     const { disk, operate, rest } = subject();
     let happened = 0;
     disk.interrupt(interruption(moment, () => happened++));
@@ -45,7 +45,7 @@ describe("an interruption", () => {
     expect(happened).toBe(1);
   });
 
-  test.each(MOMENTS)("that is taken back does not happen %s an operation", async (moment) => {
+  test.each(MOMENTS)("does not fire %s an operation once canceled", async (moment) => {
     const { disk, operate, rest } = subject();
     let happened = 0;
     disk.interrupt(interruption(moment, () => happened++));
@@ -55,7 +55,7 @@ describe("an interruption", () => {
     expect(happened).toBe(0);
   });
 
-  test("that is taken back while its operation hangs does not happen when the disk goes on", async () => {
+  test("does not fire on resume if it was canceled while its operation hung", async () => {
     const { disk, operate, rest } = subject();
     let happened = 0;
     disk.interrupt(interruption("after", () => happened++));
@@ -69,8 +69,8 @@ describe("an interruption", () => {
   });
 });
 
-describe("a disk that hangs", () => {
-  test("goes on hanging when a process that was stopped meanwhile goes on", async () => {
+describe("a hanging disk", () => {
+  test("keeps hanging when a paused process resumes", async () => {
     const { disk, operate } = subject();
     disk.stall("pause");
     disk.stall("hang");
@@ -78,7 +78,7 @@ describe("a disk that hangs", () => {
     await expect(operate()).rejects.toThrow("waits for ever");
   });
 
-  test("does not wake a process that is stopped when it hangs no more", async () => {
+  test("does not wake a paused process when the hang ends", async () => {
     const { disk, operate } = subject();
     disk.stall("hang");
     disk.stall("pause");
@@ -86,7 +86,7 @@ describe("a disk that hangs", () => {
     await expect(operate()).rejects.toThrow("waits for ever");
   });
 
-  test("completes what waited when nothing is in its way any more", async () => {
+  test("completes stalled operations once every cause is removed", async () => {
     const { disk, begin, rest } = subject();
     disk.stall("hang");
     disk.stall("pause");

@@ -1,13 +1,15 @@
-// Tests of schedulers in a simulated cluster: what runs there, that a seed gives the same run, and what a failure says.
+// `simulate()`: running schedulers, determinism, and failure reports.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, expectTypeOf, test } from "vitest";
 import { describeEvent } from "../../../src/debugger/index.ts";
 import { keepRunning } from "../../../src/frameworks/examples/keep-running.ts";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { contentOf, effectiveEntries } from "../../../src/host/log-folder.ts";
+import { faultOfWords } from "../../../src/simulation/faults/words.ts";
+import type * as Api from "../../../src/simulation/index.ts";
 import { type Cluster, type FaultName, simulate } from "../../../src/simulation/index.ts";
 import { withoutOtherListeners } from "../../../src/simulation/process/uncaught.ts";
 import { processHere } from "../../../src/simulation/process/user-process.ts";
@@ -18,7 +20,7 @@ const FAULTS: readonly FaultName[] = ["leader dies", "partition", "agent lost", 
 const LOG_FOLDER = join(tmpdir(), `tepui-simulate-test-${process.pid}`);
 afterAll(() => rm(LOG_FOLDER, { recursive: true, force: true }));
 
-/** As `tepui log cat` does. */
+/** Reads the log as `tepui log cat` does. */
 async function readEvents(folder: string): Promise<readonly string[]> {
   const texts: string[] = [];
   for await (const record of effectiveEntries(folder)) {
@@ -32,7 +34,7 @@ async function keepThree(cluster: Cluster): Promise<void> {
   await keepRunning(cluster.connection().masters.join(), 3, "serve", "keep-running.id");
 }
 
-test("the README's scheduler keeps its copies running through faults, though it knows of no simulation", async () => {
+test("the README's unmodified scheduler keeps its instances running through faults", async () => {
   const report = await simulate({ seed: 1, agents: 5 }, async (cluster) => {
     await keepThree(cluster);
     await cluster.run("3 minutes", { faults: FAULTS });
@@ -42,7 +44,7 @@ test("the README's scheduler keeps its copies running through faults, though it 
   expect(report.virtualMs).toBeGreaterThan(180_000);
 });
 
-test("a seed gives the same run to the last event, another seed another one", async () => {
+test("the same seed gives the same trace and another seed a different one", async () => {
   const run = (seed: number) =>
     simulate({ seed }, async (cluster) => {
       await keepThree(cluster);
@@ -53,16 +55,16 @@ test("a seed gives the same run to the last event, another seed another one", as
   expect((await run(8)).hash).not.toBe(first.hash);
 });
 
-test("where there is no time to look for the fault that matters, it is said how there would be", async () => {
+test("suggests a longer shrinkFor when shrinking times out", async () => {
   const faults: readonly FaultName[] = ["leader dies", "agent lost"];
-  const run = simulate({ seed: 1, agents: 1, shrinkFor: 1, logFolder: LOG_FOLDER }, async (cluster) => {
+  const run = simulate({ seed: 1, agents: 1, shrinkFor: 1, logDir: LOG_FOLDER }, async (cluster) => {
     await cluster.run("1 minute", { faults });
     throw new Error("wrong");
   });
   await expect(run).rejects.toThrow(/simulation: seed "1", \d+ faults\n[\s\S]*shrinkFor: "1 minute"/);
 });
 
-test("who ends a scheduler after its simulation, as test runners do in a hook, need not wait", async () => {
+test("stopping a scheduler after the simulation, as in a test hook, does not block", async () => {
   const frameworks: Framework[] = [];
   await simulate({ seed: 1, agents: 0 }, async (cluster) => {
     const framework = new Framework({ ...cluster.connection(), name: "left" });
@@ -73,7 +75,7 @@ test("who ends a scheduler after its simulation, as test runners do in a hook, n
   expect(frameworks).toHaveLength(1);
 });
 
-test("timers, the time and chance are the simulation's, wherever the code has them from", async () => {
+test("simulates timers, clocks and randomness, whichever API the code uses", async () => {
   const seen: unknown[][] = [];
   const look = () =>
     simulate({ seed: "globals" }, async (cluster) => {
@@ -83,7 +85,7 @@ test("timers, the time and chance are the simulation's, wherever the code has th
       expect(Date.now() - from).toBeGreaterThanOrEqual(40_000);
       expect(cluster.now()).toBeGreaterThanOrEqual(40_000);
       seen.push([new Date().toISOString(), performance.now(), Math.random(), crypto.randomUUID()]);
-      // Files are real, and take no time.
+      // File I/O is real and takes no virtual time.
       const before = Date.now();
       await readFile(import.meta.filename);
       expect(Date.now()).toBe(before);
@@ -94,7 +96,7 @@ test("timers, the time and chance are the simulation's, wherever the code has th
   expect(Date.now()).toBeGreaterThan(0);
 });
 
-test("jobs run on agents of all kinds, and commands do what they say", async () => {
+test("runs jobs on heterogeneous agents and interprets simple commands", async () => {
   const agents = [
     { cpus: 1, mem: 256 },
     { count: 2, cpus: 8, gpus: 2, attributes: { rack: "r1" }, slowness: 5 },
@@ -117,7 +119,7 @@ test("jobs run on agents of all kinds, and commands do what they say", async () 
   });
 });
 
-test("a framework gets offers of those agents that it asks for", async () => {
+test("a framework gets offers only from agents that match its constraints", async () => {
   const agents = ["r1", "r2"].map((rack) => ({ attributes: { rack } }));
   await simulate({ seed: 16, agents }, async (cluster) => {
     const offerConstraints = { "*": [[{ attribute: "rack", equals: "r2" }]] };
@@ -130,7 +132,7 @@ test("a framework gets offers of those agents that it asks for", async () => {
   });
 });
 
-test("a task that takes its time to end is killed after the seconds that it is given", async () => {
+test("kills a task that is slow to stop after its grace period", async () => {
   const tasks = () => ({ stopsAfter: "1 minute" });
   await simulate({ seed: 4, agents: 1, tasks }, async (cluster) => {
     const framework = new Framework({ ...cluster.connection(), name: "grace" });
@@ -145,8 +147,8 @@ test("a task that takes its time to end is killed after the seconds that it is g
   });
 });
 
-test("a failure tells the seed, the one fault that it takes, and where the log is", async () => {
-  const options = { seed: 5, logFolder: LOG_FOLDER, shrinkFor: "1 minute" };
+test("a failure reports the seed, the one fault needed, and the log directory", async () => {
+  const options = { seed: 5, logDir: LOG_FOLDER, shrinkFor: "1 minute" };
   const failing = simulate(options, async (cluster) => {
     const framework = new Framework({ ...cluster.connection(), name: "brittle" });
     framework.on("disconnected", () => {
@@ -156,12 +158,12 @@ test("a failure tells the seed, the one fault that it takes, and where the log i
     await cluster.run("1 minute", { faults: ["slow disk", "agent lost", "leader dies"] });
   });
   await expect(failing).rejects.toThrow(
-    /^it cannot bear this\n\nsimulation: seed "5", 1 fault, of \d+\n {2}\{ fault: "leader dies", at: "[^"]+", for: "[^"]+", on: "m\d" \},\n/,
+    /^it cannot bear this\n\nsimulation: seed "5", 1 fault \(shrunk from \d+\)\n {2}\{ fault: "leader dies", at: "[^"]+", for: "[^"]+", on: "m\d" \},\n/,
   );
   expect((await readEvents(LOG_FOLDER)).join("\n")).toContain("brittle");
 });
 
-test("a scheduler that is killed in the middle of its work is started again with its id", async () => {
+test("a killed scheduler restarts with its framework id", async () => {
   await simulate({ seed: 11 }, async (cluster) => {
     await cluster.start(({ masters }) => keepRunning(masters.join(), 2, "serve", "id"));
     await cluster.run("3 minutes", { faults: ["scheduler dies", "leader dies"] });
@@ -170,7 +172,7 @@ test("a scheduler that is killed in the middle of its work is started again with
   });
 });
 
-test("of two faults at once that kill a scheduler only one starts it again", async () => {
+test("overlapping faults that kill a scheduler restart it only once", async () => {
   let starts = 0;
   await simulate({ seed: 12, agents: 0 }, async (cluster) => {
     await cluster.start(() => void starts++);
@@ -180,7 +182,7 @@ test("of two faults at once that kill a scheduler only one starts it again", asy
   expect(starts).toBe(2);
 });
 
-test("what a request to the real world leaves behind does not end with the simulation", async () => {
+test("runs a real fetch outside the simulated process", async () => {
   const asked: unknown[] = [];
   await simulate({ seed: 13, agents: 0 }, async () => {
     const process = processHere();
@@ -195,7 +197,7 @@ test("what a request to the real world leaves behind does not end with the simul
   expect(asked).toEqual([undefined, "hello"]);
 });
 
-test("a timer that has fired begins again when it is refreshed, one that was cleared does not", async () => {
+test("refresh restarts a fired timer but not a cleared one", async () => {
   let fired = 0;
   await simulate({ seed: 14, agents: 0 }, async (cluster) => {
     const timer = setTimeout(() => void fired++, 1_000);
@@ -209,7 +211,7 @@ test("a timer that has fired begins again when it is refreshed, one that was cle
   expect(fired).toBe(2);
 });
 
-test("what nobody catches between two runs ends no process", async () => {
+test("an unhandled rejection between two runs does not exit the process", async () => {
   const late = withoutOtherListeners(async () => {
     void Promise.reject(new Error("nobody catches this"));
     await sleep(1);
@@ -218,12 +220,12 @@ test("what nobody catches between two runs ends no process", async () => {
   expect(await late).toBe("goes on");
 });
 
-test("a folder of somebody else is left as it is", async () => {
+test("does not overwrite an unrelated log directory", async () => {
   const folder = await mkdtemp(join(tmpdir(), "tepui-simulate-test-"));
   try {
     await mkdir(join(folder, "log"));
     await writeFile(join(folder, "log", "development.log"), "mine");
-    const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logFolder: folder }, () => {
+    const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logDir: folder }, () => {
       throw new Error("as it must");
     });
     const said = await failing.then(String, String);
@@ -236,15 +238,15 @@ test("a folder of somebody else is left as it is", async () => {
   }
 });
 
-test("words that are no fault and no length of time are named", async () => {
+test("rejects an unknown fault and an invalid duration", async () => {
   const run = (span: string, fault: string) =>
-    simulate({ seed: 1, shrinkFor: 0, logFolder: LOG_FOLDER }, (cluster) =>
+    simulate({ seed: 1, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
       cluster.run(span, { faults: [fault as FaultName] }),
     );
   await expect(run("1 minute", "leader dead")).rejects.toThrow(
-    /there is no fault "leader dead"; there are leader dies/,
+    /unknown fault "leader dead"; expected one of: leader dies/,
   );
-  await expect(run("soon", "leader dies")).rejects.toThrow(/write "10 minutes"/);
+  await expect(run("soon", "leader dies")).rejects.toThrow(/use "10 minutes"/);
 });
 
 test.each([
@@ -252,11 +254,43 @@ test.each([
   [{ fault: "agent lost", on: "a1 a9" }, 1, 'there is no machine "a9" for this fault'],
   [{ fault: "message lost", on: "a9" }, 1, 'there is no machine "a9" for this fault'],
 ] as const)(
-  "a fault of machines that there are not says so: %j, %i agents",
+  "rejects a fault whose target does not exist: %j, %i agents",
   async (fault, agents, message) => {
-    const run = simulate({ seed: 2, agents, shrinkFor: 0, logFolder: LOG_FOLDER }, (cluster) =>
+    const run = simulate({ seed: 2, agents, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
       cluster.run("10 s", { faults: [fault] }),
     );
     await expect(run).rejects.toThrow(message);
   },
 );
+
+test.each(["logDir", "logFolder"])("writes the log of a failed run to %s", async (option) => {
+  const target = join(LOG_FOLDER, option);
+  const run = simulate({ seed: 17, agents: 0, shrinkFor: 0, [option]: target }, () => {
+    throw new Error("expected failure");
+  });
+  await expect(run).rejects.toThrow(`tepui log cat ${target}`);
+  expect(await readEvents(target)).not.toHaveLength(0);
+});
+
+test.each([
+  ["busy machine", "process pause"],
+  ["message lost", "connection reset"],
+  ["scheduler cut off", "scheduler partition"],
+] as const)("the deprecated fault name %j gives the same run as %j", async (deprecated, current) => {
+  const run = (fault: FaultName) =>
+    simulate({ seed: 18, agents: 1 }, (cluster) => cluster.run("10 s", { faults: [fault] }));
+  expect(await run(deprecated)).toEqual(await run(current));
+  for (const fault of [deprecated, current]) expect(faultOfWords(`${fault} on a1`)).toEqual({ fault, on: "a1" });
+});
+
+test("still exports the deprecated type names", () => {
+  expectTypeOf<Api.Span>().toEqualTypeOf<Api.Duration>();
+  expectTypeOf<Api.AgentShape>().toEqualTypeOf<Api.AgentSpec>();
+  expectTypeOf<Api.TaskConduct>().toEqualTypeOf<Api.TaskBehavior>();
+  expectTypeOf<Api.FaultAt>().toEqualTypeOf<Api.FaultSpec>();
+  expectTypeOf<Api.ShownTask>().toEqualTypeOf<Api.TaskView>();
+  expectTypeOf<Api.ShownAgent>().toEqualTypeOf<Api.AgentView>();
+  expectTypeOf<Api.ShownFramework>().toEqualTypeOf<Api.FrameworkView>();
+  expectTypeOf<Api.ShownOffer>().toEqualTypeOf<Api.OfferView>();
+  expectTypeOf<Api.ShownContainer>().toEqualTypeOf<Api.ContainerView>();
+});
