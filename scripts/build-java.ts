@@ -1,5 +1,5 @@
-// `npm run build:java`: the drivers for frameworks in Java, tested and packed by Maven into clients/java/target. Words are passed
-// on to Maven. `npm run build` takes the jars along if they are there; nothing else here needs Java.
+// `npm run build:java`: tests and packages the Java drivers with Maven, into clients/java/target. Arguments are passed
+// to Maven. `npm run build` includes the jars if they exist; nothing else needs Java.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { writeJavaMessages } from "./java-messages.ts";
@@ -13,7 +13,7 @@ const { status, error } = spawnSync(
 );
 if (error !== undefined) {
   process.stderr.write(
-    `Maven cannot be run (${error.message}): apt-get install maven default-jdk-headless\n`,
+    `Cannot run Maven (${error.message}). Install it with: apt-get install maven default-jdk-headless\n`,
   );
 }
 process.exit(status ?? 1);

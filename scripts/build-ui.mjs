@@ -1,13 +1,13 @@
-// Builds the pages of the UI into a folder.
+// Builds the web UI.
 import { join } from "node:path";
 import { build } from "vite";
 
-/** @param folder absolute path; emptied before */
-export async function buildUi(folder) {
-  // Vite takes what is set elsewhere: React would come with its checks for developers, twice as large, and with this machine's paths.
+/** @param dir absolute path of the output directory, which is emptied first */
+export async function buildUi(dir) {
+  // Vite respects an inherited NODE_ENV. React's development build is twice as large and contains this machine's paths.
   process.env.NODE_ENV = "production";
   await build({
     configFile: join(import.meta.dirname, "..", "web", "vite.config.mjs"),
-    build: { outDir: folder },
+    build: { outDir: dir },
   });
 }

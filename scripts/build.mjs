@@ -1,35 +1,35 @@
-// `npm run build [FOLDER]`: makes dist/ as it is published, or without types and licences in another folder: the command and
-// the SDK in a few files each, so that they start quickly, the SDK's types, and the data files beside them. Plain JavaScript,
-// because an install from a git URL builds with whatever Node is there.
+// `npm run build [DIR]`: builds dist/ as it is published: the CLI and the libraries, bundled into a few files for a
+// fast start, with types and data files. With DIR, it builds there, without types and licenses. Plain JavaScript,
+// because an install from a git URL builds with any Node version.
 import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { buildUi } from "./build-ui.mjs";
-import { bundle, source, writeLicences, writeTypes } from "./bundling.mjs";
+import { bundle, source, writeLicenses, writeTypes } from "./bundling.mjs";
 
 const root = join(import.meta.dirname, "..");
 const published = join(root, "dist");
 const dist = resolve(process.argv[2] ?? published);
 
-/** What programs of others import. */
+/** The package's importable modules. */
 const LIBRARIES = ["frameworks/sdk/index", "simulation/index"];
-/** What is loaded by name from outside; workers are found by themselves. Without the ending, as in dist. */
+/** Entry points, without file extension. Workers are discovered automatically. */
 const ENTRIES = ["cli/main", ...LIBRARIES];
 
-/** For frameworks in Java. Whoever has no Java builds without them. */
+/** Copies the Java drivers if they have been built. */
 function copyJavaDrivers() {
   const target = join(root, "clients", "java", "target");
   const jars = existsSync(target)
     ? readdirSync(target).filter((name) => /^tepui-mesos-.*\.jar$/.test(name))
     : [];
   for (const jar of jars) cpSync(join(target, jar), join(dist, "java", jar));
-  if (jars.length === 0) console.error("without the Java drivers: npm run build:java makes them");
+  if (jars.length === 0) console.error("skipping the Java drivers; build them with npm run build:java");
 }
 
 rmSync(dist, { recursive: true, force: true });
 if (dist === published) writeTypes(LIBRARIES, dist);
 const modules = await bundle(ENTRIES, dist);
 if (dist === published) {
-  writeLicences(modules, dist);
+  writeLicenses(modules, dist);
   copyJavaDrivers();
 }
 cpSync(join(source, "contract", "proto"), join(dist, "contract", "proto"), { recursive: true });

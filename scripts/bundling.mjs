@@ -1,5 +1,5 @@
-// What the builds of all packages do alike: a few files of JavaScript out of the sources, the types of what others import, and the
-// licences of what is bundled. Plain JavaScript, because an install from a git URL builds with whatever Node is there.
+// Build steps shared by all packages: bundling, type declarations, and the licenses of bundled dependencies. Plain
+// JavaScript, because an install from a git URL builds with any Node version.
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -8,12 +8,12 @@ import { rolldown } from "rolldown";
 const root = join(import.meta.dirname, "..");
 export const source = join(root, "src");
 
-/** Chunks stand as deep in dist as the rooms in src, so that a path from a file to another folder stays right. */
+/** Chunks are at the same depth in dist as the modules in src, so that relative paths stay valid. */
 const CHUNKS = "chunks/[name]-[hash].js";
 
 /**
- * `new URL("./worker.ts", import.meta.url)` names a program of its own, which must stay a file. The code that says so ends
- * up in some chunk: the address leads from there.
+ * `new URL("./worker.ts", import.meta.url)` refers to a separate entry point, which must remain its own file. The
+ * referring code ends up in a chunk, so the URL is rewritten relative to the chunk directory.
  */
 const workers = {
   name: "workers",
@@ -29,7 +29,7 @@ const workers = {
   },
 };
 
-/** @param entries what is loaded by name from outside, without the ending; resolves with the paths of all that was bundled */
+/** Resolves to the paths of all bundled modules. @param entries entry points, without file extension */
 export async function bundle(entries, dist) {
   const bundler = await rolldown({
     cwd: root,
@@ -42,50 +42,53 @@ export async function bundle(entries, dist) {
     format: "esm",
     entryFileNames: "[name].js",
     chunkFileNames: CHUNKS,
-    // Names stay, for the traces of errors.
+    // Names are preserved for stack traces.
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: true } },
   });
   await bundler.close();
   return output.flatMap((chunk) => Object.keys(chunk.modules ?? {}));
 }
 
-/** Whoever copies a library passes on its licence. @param modules paths of all that was bundled */
-export function writeLicences(modules, dist) {
+/** Redistributing a dependency requires including its license. @param modules paths of all bundled modules */
+export function writeLicenses(modules, dist) {
   const inPackage = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/;
   const packages = new Set(modules.flatMap((path) => path.replace("\0", "").match(inPackage) ?? []));
-  const texts = [...packages].sort().map((folder) => {
-    const { name, version, license } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-    const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
+  const texts = [...packages].sort().map((dir) => {
+    const { name, version, license } = JSON.parse(readFileSync(join(dir, "package.json"), "utf8"));
+    const files = readdirSync(dir).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
     return [
       `${name} ${version} (${license})`,
-      ...files.map((file) => readFileSync(join(folder, file), "utf8")),
+      ...files.map((file) => readFileSync(join(dir, file), "utf8")),
     ];
   });
   writeFileSync(join(dist, "LICENCES.txt"), `${texts.flat().join("\n\n")}\n`);
 }
 
-/** @param libraries what programs of others import, without the ending */
+/** @param libraries the importable modules, without file extension */
 export function writeTypes(libraries, dist) {
   const compiler = join(root, "node_modules", "typescript-7", "bin", "tsc");
-  const words = [compiler, "-p", join(root, "tsconfig.build.json"), "--outDir", dist];
-  const { status } = spawnSync(process.execPath, words, { stdio: "inherit" });
+  const args = [compiler, "-p", join(root, "tsconfig.build.json"), "--outDir", dist];
+  const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
   if (status !== 0) process.exit(1);
-  keepTypesOf(
+  pruneTypes(
     libraries.map((name) => join(dist, `${name}.d.ts`)),
     dist,
   );
 }
 
-/** The compiler writes a file for each that it has read; those that no library's types lead to are removed. */
-function keepTypesOf(files, dist) {
-  const kept = new Set(files);
-  for (const file of kept) {
+/**
+ * The compiler emits a declaration file for every source file. Removes those that the libraries' types do not
+ * reference.
+ */
+function pruneTypes(files, dist) {
+  const reachable = new Set(files);
+  for (const file of reachable) {
     const text = readFileSync(file, "utf8");
     for (const [, path] of text.matchAll(/(?:from |import\()"(\.[^"]*)\.[tj]s"/g))
-      kept.add(`${join(dirname(file), path)}.d.ts`);
+      reachable.add(`${join(dirname(file), path)}.d.ts`);
   }
   for (const file of readdirSync(dist, { recursive: true })) {
     const path = join(dist, file);
-    if (file.endsWith(".d.ts") && !kept.has(path)) rmSync(path);
+    if (file.endsWith(".d.ts") && !reachable.has(path)) rmSync(path);
   }
 }

@@ -1,12 +1,12 @@
-// The messages of src/contract/proto for the Java drivers: the same under the names that Mesos' Java interface has for them, which
-// are those of its older API. On the wire they are equal.
+// Generates the Java drivers' .proto files from src/contract/proto. Mesos' Java API uses the v0 names (such as
+// SlaveID), but the wire format is the same.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const CONTRACT = join(import.meta.dirname, "..", "src/contract/proto");
 
 interface JavaFile {
-  /** Below `org.apache`, of the class `Protos`. */
+  /** The package of the `Protos` class, relative to `org.apache`. */
   readonly package: string;
   readonly imports: readonly string[];
   readonly parts: readonly string[];
@@ -22,11 +22,11 @@ const FILES: Readonly<Record<string, JavaFile>> = {
   "executor.proto": { package: "mesos.executor", imports: ["mesos.proto"], parts: ["executor"] },
 };
 
-/** Measurements, which frameworks do not ask for by this interface: a third of all code that is made of the messages. */
+/** Statistics and other messages that the drivers never use. They would be a third of the generated code. */
 const LEFT_OUT =
   /^message (?:\w+Statistics|Metric|FileInfo|Flag|Role|VersionInfo|WeightInfo) \{\n[\s\S]*?^\}\n+/gm;
 
-/** What a driver answers to each call; it never crosses the wire. */
+/** The return value of driver methods. It is never sent. */
 const STATUS = `
 enum Status {
   DRIVER_NOT_STARTED = 1;
@@ -50,7 +50,7 @@ export function writeJavaMessages(folder: string): void {
 
 function textOf({ package: name, imports, parts }: JavaFile): string {
   const head = [
-    "// Made from src/contract/proto by `npm run build:java`.",
+    "// Generated from src/contract/proto by `npm run build:java`.",
     'syntax = "proto2";',
     "",
     `package ${name};`,
@@ -64,7 +64,7 @@ function textOf({ package: name, imports, parts }: JavaFile): string {
   return head + definitions + (name === "mesos" ? STATUS : "");
 }
 
-/** Without the head, which each file has. */
+/** Returns the file's definitions without its header. */
 function definitionsIn(part: string): string {
   const text = readFileSync(join(CONTRACT, `${part}.proto`), "utf8");
   return text.slice(text.indexOf("\n", text.indexOf("\npackage ") + 1) + 1).replaceAll(LEFT_OUT, "");

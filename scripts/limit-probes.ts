@@ -1,26 +1,26 @@
-// What a client meets at the limits: for each that one can reach, how to come to it on a running cluster.
+// Probes for the limits that a client can reach. Each sends a request of a given size to a running cluster.
 import { request } from "node:http";
 import { type TaskInfo, type TaskRequest, taskInfo } from "../src/frameworks/sdk/index.ts";
 import { eventually } from "../test/support/cluster.ts";
 import type { HandScheduler } from "../test/support/hand-scheduler.ts";
 
 export interface Target {
-  /** `host:port` of the leading master, and of an agent with a CPU. */
+  /** `host:port` of the leading master. `agent` is the address of an agent with at least one CPU. */
   readonly master: string;
   readonly agent: string;
-  /** Subscribed, with offers of that agent. */
+  /** A subscribed scheduler that receives offers for that agent. */
   readonly scheduler: HandScheduler;
 }
 
 export interface Probe {
-  /** The folder of its limits.ts below src. */
+  /** The directory of the limit's limits.ts, relative to src. */
   readonly room: string;
   readonly name: string;
-  /** By which a refusal is known; the limit's name in brackets if left out. */
+  /** Text that identifies the rejection. Default: the limit's name in parentheses. */
   readonly sign?: string;
-  /** How far from the limit it is tried, where what is sent cannot be measured to the byte. */
+  /** Distance from the limit at which to probe, if the request size cannot be controlled exactly. */
   readonly margin?: number;
-  /** Asks for so much; gives all that is answered. */
+  /** Sends a request of the given size and returns the response as text. */
   ask(target: Target, amount: number): Promise<string>;
 }
 
@@ -77,7 +77,7 @@ export const probes: readonly Probe[] = [
   },
   {
     ...{ room: "state", name: "STORE_CHANGE_CHARACTERS_MAX" },
-    // Of three bytes each: an entry of the log has room for them.
+    // Three bytes per character, which must still fit in a log entry.
     ask: (target, characters) => {
       const half = "あ".repeat(characters / 2 - 1);
       return keep(target, { a: half, b: half.padEnd(characters - half.length - 2, "い") });
@@ -169,21 +169,21 @@ function limit({ master }: Target, names: readonly string[], amounts: readonly s
   return post(master, "/api/v1", JSON.stringify({ type: "UPDATE_QUOTA", update_quota: { quota_configs } }));
 }
 
-/** A launch on an offer that nobody made: what the master says to the call itself. */
+/** Launches on a nonexistent offer, to get the master's response to the call itself. */
 async function acceptNothing({ framework }: HandScheduler, command: Command): Promise<string> {
   const task = { ...taskInfo("none", ENOUGH, NO_OFFER), command };
   const accepted = framework.accept([NO_OFFER], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
   return accepted.then(() => "accepted", String);
 }
 
-/** What is said of the task first, but for TASK_STARTING. */
+/** Returns the task's first status other than TASK_STARTING. */
 async function launch(scheduler: HandScheduler, id: string, info: Partial<TaskInfo>): Promise<string> {
   await scheduler.launch({ ...ENOUGH, id }, { info });
   return wordOf(scheduler, id);
 }
 
 function wordOf(scheduler: HandScheduler, id: string): Promise<string> {
-  return eventually(`word of ${id.slice(0, 30)}`, () => {
+  return eventually(`a status of ${id.slice(0, 30)}`, () => {
     const status = scheduler.statuses.get(id)?.find(({ state }) => state !== "TASK_STARTING");
     return status === undefined ? undefined : `${status.state} ${status.message ?? ""}`;
   });

@@ -1,13 +1,13 @@
-// Keeps docs/reference/limits.md true: writes the value of each limit that the page names, as it is in the code. With `--all` it prints
-// all limits instead, those that nobody meets included; with words after it those of which a line holds all of them.
+// Updates the values in docs/reference/limits.md from the code. With `--all`, it prints every limit instead, including internal
+// ones; further arguments are search terms that a line must all contain.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { allLimits, type Limit } from "./limits.ts";
 
 const PAGE = join(import.meta.dirname, "..", "docs", "reference", "limits.md");
-/** What it is, how much, and the limit's name. */
+/** A table row: description, value, constant name. */
 const ROW = /^\| (.+) \| (.*) \| `(\w+)` \|$/gm;
-/** Of a name that several have, the page means the master's. */
+/** If several modules define a name, the page refers to the master's. */
 const OTHERS = /^(agents|frameworks)\b/;
 
 const KIB = 1024;
@@ -28,13 +28,13 @@ export function currentPage(): string {
   return readFileSync(PAGE, "utf8");
 }
 
-/** The page with the values of today. @throws if it names a limit that is not there */
+/** Returns the page with current values. @throws if it names an unknown limit */
 export async function pageWithLimits(page: string): Promise<string> {
   const limits = await allLimits();
   return page.replaceAll(ROW, (_, what: string, _old: string, name: string) => {
     const same = limits.filter((limit) => limit.name === name);
     const limit = same.find(({ room }) => !OTHERS.test(room)) ?? same[0];
-    if (limit === undefined) throw new Error(`docs/reference/limits.md names ${name}, which is no limit`);
+    if (limit === undefined) throw new Error(`docs/reference/limits.md names the unknown limit ${name}`);
     return `| ${what} | ${shown(limit)} | \`${name}\` |`;
   });
 }
@@ -47,7 +47,7 @@ function shown({ name, value }: Limit): string {
   return unit === undefined ? `${grouped(value)}${rest}` : `${grouped(value / unit.size)} ${unit.name}`;
 }
 
-/** 1,500,000 */
+/** Adds thousands separators: 1,500,000. */
 function grouped(value: number): string {
   return String(value).replaceAll(/\B(?=(\d{3})+$)/g, ",");
 }

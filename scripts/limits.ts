@@ -1,13 +1,13 @@
-// Every limit of the program: the constants in src/**/limits.ts, with their values and what their comments say of them.
+// Collects every limit: the constants in the limits.ts files under src, with their values and doc comments.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
 
 export interface Limit {
-  /** The folder of its limits.ts below src. */
+  /** The directory of the limit's limits.ts, relative to src. */
   readonly room: string;
-  /** Of a group of defaults with the group before it: `DEFAULT_TUNING.tickMs`. */
+  /** A field of a defaults object is qualified: `DEFAULT_TUNING.tickMs`. */
   readonly name: string;
   readonly value: number | string | boolean;
   readonly text: string;
@@ -18,11 +18,11 @@ export async function allLimits(): Promise<readonly Limit[]> {
   return (await Promise.all(files.map(limitsOf))).flat();
 }
 
-/** @throws if there is none, or it is no number */
+/** @throws if the limit does not exist or is not a number */
 export async function limitNamed(room: string, name: string): Promise<number> {
   const limit = (await allLimits()).find((one) => one.room === room && one.name === name);
   if (typeof limit?.value === "number") return limit.value;
-  throw new Error(`src/${room}/limits.ts has no number ${name}`);
+  throw new Error(`src/${room}/limits.ts has no numeric limit ${name}`);
 }
 
 async function limitsOf(file: string): Promise<readonly Limit[]> {
@@ -50,7 +50,7 @@ function isValue(value: unknown): value is Limit["value"] {
   return ["number", "string", "boolean"].includes(typeof value);
 }
 
-/** Of the comment before it, which may stand before several in a row. */
+/** Returns the preceding doc comment, which may cover several consecutive declarations. */
 function commentOn(source: string, declaration: string): string {
   const before = source.slice(0, Math.max(0, source.indexOf(declaration)));
   const [, comment = ""] =

@@ -1,5 +1,5 @@
-// Runs a script under a Node that strips types (24 or newer): this one if it is new enough, otherwise a pinned Node
-// that npm brings into node_modules/.node24. Plain JavaScript, because the Node that starts it may be old.
+// Runs a script with a Node version that strips types (24 or newer): the current one if possible, otherwise a pinned
+// version that npm installs into node_modules/.node24. Plain JavaScript, because the current Node may be old.
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
@@ -38,18 +38,18 @@ function pinnedNode() {
 const strips = Number.parseInt(process.versions.node, 10) >= MAJOR_MIN;
 const [, , first = ""] = process.argv;
 if (strips && !first.startsWith("-")) {
-  // As if it had been started by itself: one process, which gets every signal.
+  // Run the script in this process, so that it receives signals directly.
   process.argv.splice(1, 2, resolve(first));
   await import(process.argv[1]);
 } else {
   runAsChild(strips ? process.execPath : pinnedNode());
 }
 
-/** Its signals and exit code pass through this process. */
+/** Forwards signals to the child and exits with its exit code. */
 function runAsChild(node) {
-  const words = ["--disable-warning=ExperimentalWarning", ...process.argv.slice(2)];
-  const child = spawn(node, words, { stdio: "inherit" });
-  // The terminal sends Ctrl-C to the whole group; the child decides when it is done.
+  const args = ["--disable-warning=ExperimentalWarning", ...process.argv.slice(2)];
+  const child = spawn(node, args, { stdio: "inherit" });
+  // The terminal already sends Ctrl-C to the whole process group, so just wait for the child.
   process.on("SIGINT", () => undefined);
   for (const signal of ["SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"])
     process.on(signal, () => child.kill(signal));

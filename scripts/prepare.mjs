@@ -1,5 +1,5 @@
-// npm runs this after `npm ci` in a checkout, where only the pages of the UI have to be built, and before it packs what it has fetched
-// from a git URL, which needs all: only then it names what is being packed.
+// The npm `prepare` script. After `npm ci` in a checkout, it builds only the web UI. For an install from a git URL, the
+// only case in which npm sets npm_package_resolved, it runs the full build.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,6 +1,6 @@
-// Draws what a terminal showed as an SVG picture, for the README: `script --quiet --return --command "npm start -- --once"
-// run.raw`, then `node scripts/terminal-picture.ts run.raw docs/images/up.svg`. It knows the few control sequences that
-// the tepui command writes (carriage return, erase line, colours); what stands on the last screen is the picture.
+// Renders a terminal recording as an SVG image for the README. Record with `script --quiet --return --command "npm
+// start -- --once" run.raw`, then run `node scripts/terminal-picture.ts run.raw docs/images/up.svg`. It supports only
+// the control sequences that tepui writes (carriage return, erase line, colors) and draws the final screen.
 import { readFileSync, writeFileSync } from "node:fs";
 
 const FONT_PX = 14;
@@ -17,7 +17,7 @@ const THEME = {
   strong: "#a6e3a1",
 } as const;
 
-/** The lines that a recording leaves on an endless screen. */
+/** Replays a recording on a screen of unlimited height and returns its lines. */
 export function screenOf(recording: string): readonly string[] {
   const lines: string[][] = [[]];
   let column = 0;
@@ -36,11 +36,11 @@ export function screenOf(recording: string): readonly string[] {
   return lines.map((line) => line.join("").trimEnd());
 }
 
-/** Control sequences as wholes, else single characters. */
+/** Matches a whole control sequence or a single character. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
 const TOKENS = /\u001b\[[0-9;?]*[A-Za-z]|./gsu;
 
-/** @param title written into the frame above the lines */
+/** @param title shown in the title bar */
 export function pictureOf(lines: readonly string[], title: string): string {
   const columns = Math.max(...lines.map((line) => [...line].length), title.length);
   const width = Math.ceil(columns * CHARACTER_PX + 2 * MARGIN_PX);
@@ -72,7 +72,7 @@ function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 }
 
-/** Without what npm and script(1) write around the command's own output. */
+/** Removes the lines that npm and script(1) print around the command's output. */
 export function ownLines(lines: readonly string[]): readonly string[] {
   const first = lines.findIndex((line) => line.startsWith("master "));
   const last = lines.findLastIndex((line) => line.startsWith("Stopped;"));

@@ -1,4 +1,4 @@
-// What an agent takes while nothing happens, and how long a new one needs to take over what runs.
+// Measures an idle agent's resource usage and the time that a restarted agent needs to recover its containers.
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
@@ -8,7 +8,7 @@ const run = promisify(execFile);
 const POLL_MS = 10;
 
 export interface Idle {
-  /** Of one core. */
+  /** Percent of one core. */
   readonly percent: number;
   readonly megabytes: number;
 }
@@ -36,7 +36,7 @@ export async function ticksOf(pid: number): Promise<number> {
   return Number(fields[11]) + Number(fields[12]);
 }
 
-/** From the start of the process until the master has it again. Milliseconds. */
+/** Returns the milliseconds from process start until the agent has reregistered. */
 export async function measureRecovery({ agent, cluster }: Stage): Promise<number> {
   await agent.end("SIGKILL");
   while (await isConnected(cluster.apis[0] ?? "")) await pause();
@@ -46,7 +46,7 @@ export async function measureRecovery({ agent, cluster }: Stage): Promise<number
   return performance.now() - begun;
 }
 
-/** Asked for often, so it is the smallest answer that says so. */
+/** Polled frequently, so it uses the call with the smallest response. */
 async function isConnected(api: string): Promise<boolean> {
   const response = await fetch(`http://${api}/api/v1`, {
     method: "POST",

@@ -1,5 +1,4 @@
-// Many plain processes that sleep, started together and then killed together: as tasks of an agent, and by a shell that does
-// nothing else.
+// Starts and then kills many sleeping processes, both as tasks of an agent and from a plain shell.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -8,10 +7,10 @@ import { startTestCluster } from "../../test/support/cluster.ts";
 import { ticksOf, ticksPerSecond } from "./agent-process.ts";
 import { Tasks } from "./tasks.ts";
 
-/** Seconds. */
+/** In seconds. */
 export interface Phase {
   readonly elapsed: number;
-  /** CPU time of the agent; nothing for the shell. */
+  /** The agent's CPU time. Undefined for the shell. */
   readonly agent?: number;
 }
 
@@ -21,7 +20,7 @@ export interface Ends {
 }
 
 const COMMAND = "exec sleep 1000";
-/** Says when all have been started; ends them when it is told to, and itself with the last of them. */
+/** Prints a line when all processes have started. On input, it kills them and waits for them. */
 const SHELL = `
 i=0; while [ $i -lt "$1" ]; do sh -c '${COMMAND}' & pids="$pids $!"; i=$((i+1)); done
 echo started; read -r _; kill $pids; wait`;

@@ -1,11 +1,11 @@
-// Containers that end at once, started and reaped: as tasks through offers, and by `ctr run` on the same containerd. In turn,
-// so that both have the same machine.
+// Measures the throughput of short-lived containers, as tasks and with `ctr run` on the same containerd. The two
+// alternate, so that both see the same machine load.
 import type { Stage } from "./stage.ts";
 import type { Tasks } from "./tasks.ts";
 
 export interface Launches {
   readonly atOnce: number;
-  /** Containers a second, of each round. */
+  /** Containers per second, for each round. */
   readonly tepui: readonly number[];
   readonly ctr: readonly number[];
 }
@@ -31,7 +31,7 @@ export async function measureLaunches(
   return { atOnce: plan.atOnce, tepui, ctr };
 }
 
-/** A second. */
+/** Returns containers per second. */
 async function rate(
   { containers, atOnce }: { readonly containers: number; readonly atOnce: number },
   start: () => Promise<void>,

@@ -1,6 +1,6 @@
-// What an agent with containerd does in a second, each figure beside its peer in the same run: containers through offers and
-// by `ctr run`, image pulls and `ctr images pull`, an idle agent, one that comes back to many containers and one that ends them;
-// and many plain processes, started and ended.
+// Benchmarks an agent with containerd against baselines from the same run: launches against `ctr run`, pulls against
+// `ctr images pull`, idle usage, recovery and shutdown with many containers, and starting and killing many plain
+// processes.
 // Usage: npm run bench:agent -- [--only ends|launches|pulls|idle|recovery] [--rounds N] [--containers N] [--running N]
 //   [--processes N]
 import { cpus, loadavg } from "node:os";
@@ -32,7 +32,7 @@ async function main(): Promise<void> {
   console.log(`${cpus().length} × ${cpus()[0]?.model}, load average ${loads()}`);
   if (isWanted("ends")) {
     const processes = Number(values.processes);
-    showEnds(`${processes} processes by a shell`, await endsByShell(processes));
+    showEnds(`${processes} processes from a shell`, await endsByShell(processes));
     showEnds(`${processes} processes as tasks`, await endsAsTasks(processes));
   }
   if (values.only !== "ends") await onStage();
@@ -63,7 +63,7 @@ async function measure(stage: Stage): Promise<void> {
     for (const atOnce of AT_ONCE) {
       const plan = { rounds, containers: Number(values.containers), atOnce };
       const { tepui, ctr } = await measureLaunches(stage, tasks, plan);
-      compare(`containers a second, ${atOnce} at once`, tepui, ctr);
+      compare(`containers per second, concurrency ${atOnce}`, tepui, ctr);
     }
   }
   if (isWanted("recovery")) await showRecovery(stage, tasks);
@@ -77,16 +77,16 @@ async function showRecovery(stage: Stage, tasks: Tasks): Promise<void> {
   const times: number[] = [];
   for (let round = 0; round < rounds; round++) times.push(await measureRecovery(stage));
   const text = times.map((ms) => Math.round(ms)).join(", ");
-  console.log(`agent back with ${running} containers: ${text} ms; with none: ${Math.round(without)} ms`);
+  console.log(`agent recovery with ${running} containers: ${text} ms; with none: ${Math.round(without)} ms`);
   const begun = performance.now();
   await tasks.endAll();
-  console.log(`${running} containers ended: ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
+  console.log(`${running} containers killed in ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
 }
 
 function showEnds(what: string, { started, ended }: Ends): void {
   const textOf = ({ elapsed, agent }: Phase) =>
     `${elapsed.toFixed(1)} s${agent === undefined ? "" : ` (${agent.toFixed(1)} s of the agent's CPU time)`}`;
-  console.log(`${what}: started in ${textOf(started)}, ended in ${textOf(ended)}`);
+  console.log(`${what}: started in ${textOf(started)}, killed in ${textOf(ended)}`);
 }
 
 function compare(what: string, tepui: readonly number[], ctr: readonly number[]): void {

@@ -1,4 +1,4 @@
-// The agent's own code for images, in a process of its own as `ctr` is one: pulls what it is sent the names of.
+// Runs the agent's image code in a separate process, like `ctr`. Pulls each image whose name it receives.
 import { openSession, type SessionOptions } from "../../src/agents/runtimes/containerd/session.ts";
 import { silentTracer } from "../../src/kernel/ports.ts";
 

@@ -1,5 +1,5 @@
-// Images from a registry on this machine, fetched and unpacked: by the agent's own code and by `ctr images pull`, on the same
-// containerd, in turn.
+// Measures pulling and unpacking images from a local registry, alternating between the agent's code and `ctr images
+// pull` on the same containerd.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { pushImage } from "./registry-images.ts";
 import type { Stage } from "./stage.ts";
 
 export interface Pulls {
-  /** Seconds, of each round. */
+  /** Seconds, for each round. */
   readonly tepui: readonly number[];
   readonly ctr: readonly number[];
 }
@@ -33,7 +33,7 @@ export async function measurePulls(stage: Stage, rounds: number, megabytes: numb
     await once(puller, "message");
   };
   const [tepui, ctr]: [number[], number[]] = [[], []];
-  // The first pull of each finds nothing in any cache.
+  // Round -1 is a warm-up.
   for (let round = -1; round < rounds; round++) {
     const names = await Promise.all(
       ["ours", "theirs"].map((name) => pushImage(registry, stage.folder, `${name}${round}`, megabytes)),
@@ -44,7 +44,7 @@ export async function measurePulls(stage: Stage, rounds: number, megabytes: numb
       { times: tepui, pull: () => pullByAgent(ours) },
       { times: ctr, pull: () => stage.ctr("images", "pull", "--plain-http", ...login, theirs) },
     ];
-    // The disk is still busy with what was pushed when the first of them begins.
+    // Alternate the order, because the disk is still busy with the push when the first pull starts.
     if (round % 2 === 0) pulls.reverse();
     for (const { times, pull } of pulls) {
       const seconds = await secondsOf(pull);

@@ -1,5 +1,5 @@
-// Images of given size in a registry on this machine, each of its own bytes: containerd keeps what it has, so none can be
-// pulled twice.
+// Pushes images of a given size to a local registry. Each has unique contents, because containerd would serve a
+// repeated pull from its cache.
 
 import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
@@ -22,7 +22,7 @@ interface Blob {
   readonly size: number;
 }
 
-/** @param folder for its files until they are pushed @returns the image's name */
+/** @param dir scratch directory @returns the image name */
 export async function pushImage(
   registry: TestRegistry,
   folder: string,
@@ -35,7 +35,7 @@ export async function pushImage(
     const content = join(folder, name, `layer${index}`);
     await mkdir(content, { recursive: true });
     const bytes = Math.round((megabytes * MEBIBYTE) / LAYERS / 16);
-    // As real layers are: a half of it cannot be packed any smaller.
+    // Half of each file is incompressible, as in real layers.
     for (let file = 0; file < 16; file++) {
       const random = randomBytes(bytes / 2);
       await writeFile(

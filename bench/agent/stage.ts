@@ -1,4 +1,4 @@
-// A master, an agent and a containerd of our own, with a small image; and `ctr` as the peer on the same containerd.
+// The benchmark fixture: a master, an agent, a private containerd with a small image, and `ctr` as the baseline.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -19,9 +19,9 @@ export interface Stage {
   readonly containerd: ContainerdDaemon;
   readonly cluster: TestCluster;
   readonly agent: LocalProcess;
-  /** Path of an archive for tasks, and the same image's name for `ctr`. */
+  /** The archive path for tasks, and the name of the same image for `ctr`. */
   readonly image: { readonly archive: string; readonly name: string };
-  /** `ctr` in a namespace of its own. */
+  /** Runs `ctr` in a separate namespace. */
   ctr(...words: readonly string[]): Promise<void>;
   close(): Promise<void>;
 }

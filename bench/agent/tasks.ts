@@ -1,4 +1,4 @@
-// A framework that keeps so many tasks under way: it uses every offer at once, and asks for the rest of it back.
+// A framework that launches all queued tasks on the next offer, without a filter on the remaining resources.
 import { Framework, hasEnded, type Offer, taskInfo } from "../../src/frameworks/sdk/index.ts";
 
 const CPUS = 0.1;
@@ -10,11 +10,11 @@ export class Tasks {
   #offers: Offer[] = [];
   #waiting: { readonly id: string; readonly command: string }[] = [];
   readonly #watchers = new Map<string, (state: string) => void>();
-  /** Those that have been waited for until they ran. */
+  /** Tasks that were awaited until TASK_RUNNING. */
   readonly #running = new Set<string>();
   #next = 0;
 
-  /** @param image none for plain processes */
+  /** @param image undefined for plain processes */
   constructor(masters: readonly string[], image?: string) {
     this.#image = image;
     this.#framework = new Framework({ masters, name: "bench" });
@@ -40,7 +40,7 @@ export class Tasks {
     return this.#framework.stop({ teardown: true });
   }
 
-  /** Resolves when the task has got there: `TASK_RUNNING` or `ended`. */
+  /** Resolves when the task reaches the given state. */
   run(command: string, until: "TASK_RUNNING" | "ended"): Promise<void> {
     const id = `t${this.#next++}`;
     const reached = this.#watch(id, until);
@@ -49,7 +49,7 @@ export class Tasks {
     return until === "ended" ? reached : reached.then(() => void this.#running.add(id));
   }
 
-  /** Kills all that run, and resolves when they have ended. */
+  /** Kills all running tasks and resolves when they are terminal. */
   async endAll(): Promise<void> {
     const ids = [...this.#running];
     this.#running.clear();
@@ -61,7 +61,7 @@ export class Tasks {
     return new Promise((resolve, reject) => {
       this.#watchers.set(id, (state) => {
         if (state === until) resolve();
-        else if (state === "ended") reject(new Error(`${id} ended too soon`));
+        else if (state === "ended") reject(new Error(`${id} terminated prematurely`));
         else return;
         this.#watchers.delete(id);
       });

@@ -1,22 +1,22 @@
-// Connections that give a master nothing to do and may cost it much: idle ones, requests that never end, answers that nobody
-// reads.
+// Opens connections that tie up a master's resources: idle ones, incomplete requests, and clients that never read the
+// response.
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 
 export interface CrowdSizes {
-  /** Nothing is ever sent on them. */
+  /** Connections that send nothing. */
   readonly idle: number;
-  /** Half of them stop in the middle of their headers, half in the middle of their body. */
+  /** Half stall in the request headers, half in the body. */
   readonly unfinished: number;
-  /** They ask for `/state` and take nothing of the answer. */
+  /** Connections that request `/state` and never read the response. */
   readonly deaf: number;
 }
 
 export interface Crowd {
   readonly idle: readonly Socket[];
-  /** What was said so far to those that do not finish: status and text. */
+  /** The responses to incomplete requests so far. */
   readonly refusals: readonly string[];
-  /** All connections are closed when it resolves. */
+  /** Closes all connections. */
   leave(): Promise<void>;
 }
 
@@ -26,7 +26,7 @@ const HALF_BODY =
   'POST /api/v1 HTTP/1.1\r\nHost: slow\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{"type":';
 const DEAF = "GET /state HTTP/1.1\r\nHost: deaf\r\n\r\n";
 
-/** @param api `host:port` of a master that the caller has started */
+/** @param api `host:port` of a master that the benchmark has started */
 export async function gatherCrowd(api: string, { idle, unfinished, deaf }: CrowdSizes): Promise<Crowd> {
   const refusals: string[] = [];
   const waiting = await opened(api, idle);

@@ -1,5 +1,5 @@
-// What a commit takes while thousands of connections do nothing, send half a request or read no answer; what those are told;
-// and whether everything is released when they have gone. docs/reference/performance.md says what the figures mean.
+// Measures commit latency while thousands of connections are idle, stall mid-request or never read. Reports how they
+// are rejected and whether their resources are released. See docs/reference/performance.md.
 // Usage: npm run bench:connections -- [--idle N] [--unfinished N] [--deaf N] [--seconds N]
 import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { runProgram } from "../pipeline/program.ts";
 import { type Stage, setStage } from "../pipeline/workloads.ts";
 import { gatherCrowd } from "./crowd.ts";
 
-/** Time for a request to arrive, and for the look at it after that. Milliseconds. */
+/** Covers the master's request timeout and the interval at which it is checked. */
 const REFUSED_BY_MS = 100_000;
 const LOOK_MS = 500;
 const SETTLING_MS = 5_000;
@@ -34,16 +34,16 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   };
   await say("before", cluster, stage);
   const crowd = await gatherCrowd(api, sizes);
-  // The first long answers are over by then: they come once, whoever asks.
+  // Wait until the large responses have been rendered, which is a one-time cost.
   await sleep(SETTLING_MS);
-  await say("with them", cluster, stage);
+  await say("during", cluster, stage);
   const refusals = await patiently(
     () => crowd.refusals.length,
     (count) => count >= sizes.unfinished,
   );
-  console.log(`${refusals} of ${sizes.unfinished} unfinished requests were refused: ${crowd.refusals[0]}`);
+  console.log(`${refusals} of ${sizes.unfinished} unfinished requests were rejected: ${crowd.refusals[0]}`);
   await crowd.leave();
-  await say("after them", cluster, stage);
+  await say("after", cluster, stage);
   stage.close();
 }
 

@@ -1,5 +1,5 @@
-// How long the codecs take for the two messages that a busy master sees most, as a framework and an agent sent them to
-// a real Mesos: microseconds per call, median of ROUNDS.
+// Measures the codecs on the two most frequent messages of a busy master, as recorded from a real Mesos cluster.
+// Reports microseconds per call, as the median of the rounds.
 import { readFileSync } from "node:fs";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../src/contract/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";

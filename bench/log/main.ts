@@ -1,6 +1,6 @@
-// Throughput of the log on this machine's real disk: megabytes, entries and syncs a second for several entry sizes and
-// numbers of appends in flight, besides the disk's own fdatasync rate for scale.
-// Usage: node bench/log/main.ts [folder] [seconds per case]
+// Measures log throughput on the local disk (MiB, entries and syncs per second) for several entry sizes and concurrency
+// levels, with the disk's raw fdatasync rate as a baseline.
+// Usage: node bench/log/main.ts [directory] [seconds per case]
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ function counting(disk: Disk, tally: Tally): Disk {
   return { ...disk, open: async (path) => count(await disk.open(path)) };
 }
 
-/** Keeps `inFlight` appends of one entry waiting until the time is up; returns how many became durable. */
+/** Keeps `inFlight` single-entry appends pending until the time is up. Returns the number of durable entries. */
 async function drive(log: Log, { entryBytes, inFlight }: Case): Promise<number> {
   const payload = new Uint8Array(entryBytes).map((_, at) => at * 31 + 7);
   const end = performance.now() + seconds * 1000;
@@ -86,10 +86,10 @@ async function measure(each: Case): Promise<string> {
   }
 }
 
-/** How room for a file's next bytes is made: not at all, as a hole, or written as zeros. */
+/** How file space is preallocated: not at all, as a sparse hole, or by writing zeros. */
 type Ahead = "none" | "hole" | "zeros";
 
-/** The rate of one writer that syncs after every 4 KiB: the disk's own limit. */
+/** The disk's baseline: the rate of one writer that syncs after every 4 KiB. */
 async function rawSyncs(ahead: Ahead): Promise<number> {
   const root = await mkdtemp(join(folder, "tepui-bench-raw-"));
   try {
@@ -123,7 +123,7 @@ function checksumRate(): number {
 console.log(`CRC-32C: ${checksumRate().toFixed(0)} MiB/s`);
 for (const ahead of ["none", "hole", "zeros", "none", "hole", "zeros"] as const) {
   const rate = (await rawSyncs(ahead)).toFixed(0);
-  console.log(`4 KiB write and fdatasync, one after the other, room made ahead by ${ahead}: ${rate}/s`);
+  console.log(`sequential 4 KiB write and fdatasync, preallocation ${ahead}: ${rate}/s`);
 }
 console.log("    entry in flight  zeros     MiB/s  entries/s  syncs/s     CPU");
 for (const entryBytes of [100, 1000, 4096, 65_536]) {

@@ -1,6 +1,6 @@
-// What the names of a large cluster cost the thread that decides, and how soon they are there: a master's state is made up, all
-// else is real. docs/guides/dns.md has the figures.
-// Usage: node scripts/node24.mjs bench/names/main.ts [--agents N] [--tasks N for each agent] [--changes N]
+// Measures the DNS server on a large cluster: its cost to the state machine thread, and how soon records appear. The
+// master's state is synthetic; everything else is real. See docs/guides/dns.md.
+// Usage: node scripts/node24.mjs bench/dns/main.ts [--agents N] [--tasks N per agent] [--changes N]
 import { createSocket } from "node:dgram";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
@@ -23,7 +23,7 @@ const { values } = parseArgs({
 });
 const PORT = 20_053;
 const SECONDS_ASKED = 5;
-/** Instances of each service. */
+/** Instances per service. */
 const INSTANCES = 10;
 
 interface MadeUp {
@@ -32,7 +32,7 @@ interface MadeUp {
   tell(event: Event): void;
 }
 
-/** As much of a master as names look at. */
+/** A fake with only the parts of a master that the DNS server reads. */
 function madeUpMaster(): MadeUp {
   const agents = new Map<string, object>();
   const tasks = new Map<string, Task>();
@@ -98,7 +98,7 @@ function madeUpTask(number: number, agentId: string, ip: string): Task {
   return task as unknown as Task;
 }
 
-/** What this thread has worked while something happened, and its longest pause. */
+/** Reports this thread's busy time and longest event-loop delay during the work. */
 async function measured(what: string, work: () => Promise<string>): Promise<void> {
   const delay = monitorEventLoopDelay({ resolution: 1 });
   delay.enable();
@@ -108,7 +108,7 @@ async function measured(what: string, work: () => Promise<string>): Promise<void
   const seconds = ((performance.now() - started) / 1_000).toFixed(2);
   const longest = (delay.max / 1e6).toFixed(1);
   console.log(
-    `${what}: ${seconds} s; the deciding thread worked ${active.toFixed(0)} ms, at most ${longest} ms at a time${result}`,
+    `${what}: ${seconds} s; the state machine thread was busy for ${active.toFixed(0)} ms, at most ${longest} ms at a time${result}`,
   );
 }
 
@@ -116,7 +116,7 @@ function question(name: string): Buffer {
   return encode({ type: "query", id: 1, flags: 256, questions: [{ type: "A", name }] });
 }
 
-/** Asks again until there is an answer. */
+/** Retries until the name resolves. */
 async function untilAnswered(name: string): Promise<void> {
   while (!(await answers(question(name)))) await new Promise((resolve) => setTimeout(resolve, 20));
 }
@@ -130,7 +130,7 @@ function answers(message: Buffer): Promise<boolean> {
       resolve(is);
     };
     const timer = setTimeout(end, 1_000, false);
-    // The number of its answers.
+    // ANCOUNT in the DNS header.
     socket.once("message", (answer) => end(answer.readUInt16BE(6) > 0));
     socket.once("error", () => end(false));
     socket.connect(PORT, "127.0.0.1", () => socket.send(message));
@@ -163,11 +163,11 @@ const before = megabytes();
 const last = `service-${Math.floor((tasks.length - 1) / INSTANCES)}.marathon.mesos`;
 const logging = { level: "silent", name: "bench", pretty: false } as const;
 const names = startNames({ settings, logging }, master, silentTracer);
-await measured(`${tasks.length} tasks told`, async () => {
+await measured(`${tasks.length} tasks published`, async () => {
   await untilAnswered(last);
   return `; ${megabytes() - before} MB more`;
 });
-await measured(`${values.changes} of them end`, async () => {
+await measured(`${values.changes} tasks killed`, async () => {
   const changed = tasks.slice(0, Number(values.changes));
   for (const task of changed) {
     Object.assign(task, { state: "TASK_KILLED" });
@@ -181,6 +181,6 @@ const asked = Array.from(
   { length: 100 },
   (_, i) => `service-${(tasks.length / INSTANCES) - 1 - i}.marathon.mesos`,
 );
-console.log(`${await rate(asked)} answers a second to one client of this thread`);
+console.log(`${await rate(asked)} responses per second to one client on this thread`);
 await names.stop();
 process.exit();

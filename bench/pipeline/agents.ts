@@ -1,5 +1,5 @@
-// Agents that run nothing: they register over the agents' connection, take what they are told, and send the statuses
-// that the benchmark asks for.
+// Fake agents that run nothing. They register over the agent protocol and send the status updates that the benchmark
+// requests.
 import { Unpackr } from "msgpackr";
 import { packFrame as packAgentFrame } from "../../src/agents/frames.ts";
 import type { FromAgent, RunTask, ToAgent } from "../../src/contract/agent-protocol.ts";
@@ -7,7 +7,7 @@ import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../src/contract/agent-pr
 import { createUpgradeDialer } from "../../src/host/upgrade-network.ts";
 import type { Connection } from "../../src/kernel/ports.ts";
 
-/** Pings and answers to a registration are shorter; what a task is told is longer and of no interest here. */
+/** Pings and registration responses are shorter than this. Longer frames concern tasks and can be skipped. */
 const CONTROL_FRAME_BYTES_MAX = 160;
 const CPUS = 1_000;
 const MEM = 10_000_000;
@@ -16,14 +16,14 @@ const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true });
 
 export interface BenchAgent {
   readonly id: string;
-  /** The bytes must stay as they are until the turn is over. */
+  /** The bytes must not change until the end of the event-loop tick. */
   send(frame: Uint8Array): void;
   close(): void;
 }
 
 /**
- * Resolves when the leader has committed the registration; calls `onLost` if the connection ends by itself.
- * @param onRun told of each task that the agent is to run, with its id; what it returns is sent
+ * Resolves when the leader has committed the registration. Calls `onLost` if the connection closes unexpectedly.
+ * @param onRun called for each launch, with the agent id; returns the frame to send
  */
 export function registerAgent(
   api: string,

@@ -1,5 +1,5 @@
-// One connection that carries HTTP calls one after the other, or several in flight at once (RFC 9112, section 9.3.2, as
-// Mesos' own scheduler library does), with as little work as can be: the benchmark shares its cores with what it measures.
+// A minimal HTTP client connection with optional pipelining (RFC 9112, section 9.3.2), as in Mesos' scheduler library.
+// It is hand-written to save CPU, because the benchmark shares its cores with the masters.
 import { connect, type Socket } from "node:net";
 
 const ACCEPTED = Buffer.from("HTTP/1.1 202 ", "latin1");
@@ -7,15 +7,15 @@ const HEAD_END = "\r\n\r\n";
 
 export class CallSocket {
   private readonly socket: Socket;
-  /** Of the calls in flight, the oldest first. */
+  /** Callbacks of the calls in flight, oldest first. */
   private readonly waiting: (() => void)[] = [];
   private readonly callsMax: number;
-  /** What has come of an answer that is not whole yet. */
+  /** The buffered part of an incomplete response. */
   private rest: Buffer = Buffer.alloc(0);
 
   /**
-   * @param onFailure an answer that is no 202, or a connection that ends before `close`
-   * @param callsMax in flight at once
+   * @param onFailure called on a response other than 202, or if the connection closes before `close`
+   * @param callsMax maximum number of calls in flight
    */
   constructor(api: string, onFailure: (reason: string) => void, callsMax = 1) {
     const [host = "", port = ""] = api.split(":");
@@ -24,11 +24,11 @@ export class CallSocket {
     this.socket.on("data", (bytes) => this.take(bytes, onFailure));
     this.socket.on("error", (error) => onFailure(error.message));
     this.socket.on("close", () => {
-      if (this.waiting.length > 0) onFailure("a connection was closed before the answer");
+      if (this.waiting.length > 0) onFailure("the connection closed before the response arrived");
     });
   }
 
-  /** `done` is called when the 202 is there. Calls of a turn leave together. */
+  /** Calls `done` on the 202. Calls of one event-loop tick are written together. */
   send(request: Uint8Array, done: () => void): void {
     if (this.waiting.length === this.callsMax) throw new Error(`more than ${this.callsMax} calls in flight`);
     this.waiting.push(done);
@@ -58,7 +58,7 @@ export class CallSocket {
   }
 }
 
-/** A whole POST to the scheduler API with a protobuf body. @param streamId null before there is one */
+/** Builds a complete POST to the scheduler API with a protobuf body. @param streamId null for SUBSCRIBE */
 export function schedulerRequest(api: string, streamId: string | null, body: Uint8Array): Buffer {
   const head = [
     "POST /api/v1/scheduler HTTP/1.1",

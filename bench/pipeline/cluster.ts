@@ -1,5 +1,4 @@
-// Three masters as processes of their own, for the benchmark: found ready, watched for the CPU time that they use, gone
-// with their data at the end.
+// Starts three master processes for a benchmark, measures their CPU time, and removes them and their data afterward.
 import { mkdir, mkdtemp, open, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -9,7 +8,9 @@ import { launcherCommand } from "../../src/host/launcher.ts";
 import { type LocalProcess, startLocalCluster } from "../../src/host/local-cluster.ts";
 
 const MASTERS = 3;
-/** Where ports are looked for that nobody listens on, so that no other cluster is measured; below those of clients. */
+/**
+ * The range searched for free ports, so that no other cluster is measured by mistake. It is below the ephemeral range.
+ */
 const FIRST_PORT = 12_000;
 const LAST_PORT = 16_000;
 const PORTS_NEEDED = 30;
@@ -17,7 +18,7 @@ const POLL_MS = 50;
 const PATIENCE_MS = 120_000;
 const SYNCS = 200;
 const SYNC_BYTES = 4096;
-/** Of /proc/<pid>/stat; the same on every Linux that Node runs on. */
+/** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */
 const CLOCK_TICKS_PER_SECOND = 100;
 const UTIME_AFTER_NAME = 11;
 
@@ -25,17 +26,17 @@ export interface BenchCluster {
   readonly dataDirectory: string;
   readonly leader: LocalProcess;
   readonly followers: readonly LocalProcess[];
-  /** CPU profiles are in it once `stopProcesses` is done. */
+  /** The directory that contains the CPU profiles after `stopProcesses`. */
   readonly profiles: string;
-  /** The masters end in good order; their data stays. */
+  /** Shuts the masters down gracefully and retains their data. */
   stopProcesses(): Promise<void>;
-  /** Nothing is left of them. */
+  /** Stops the masters and deletes their data. */
   remove(): Promise<void>;
 }
 
 /**
- * @param profiled each master writes a CPU profile when it ends
- * @param nodeFlags for each master's Node
+ * @param profiled each master writes a CPU profile on exit
+ * @param nodeFlags Node flags for each master
  */
 export async function startBenchCluster(
   profiled: boolean,
@@ -75,7 +76,7 @@ export async function startBenchCluster(
   }
 }
 
-/** The first of thirty ports in a row on which nobody listens. */
+/** Returns the first of thirty consecutive free ports. */
 export async function freePort(): Promise<number> {
   for (let port = FIRST_PORT; port < LAST_PORT; port += PORTS_NEEDED) {
     const taken = await Promise.all(Array.from({ length: PORTS_NEEDED }, (_, i) => isTaken(port + i)));
@@ -102,10 +103,10 @@ async function findLeader(masters: readonly LocalProcess[]): Promise<LocalProces
     }
     await sleep(POLL_MS);
   }
-  throw new Error(`no master leads after ${PATIENCE_MS} ms`);
+  throw new Error(`no leader after ${PATIENCE_MS} ms`);
 }
 
-/** User and system time of a process since it began. Microseconds, in steps of ten thousand. */
+/** A process's total user and system time in microseconds, with a resolution of 10 ms. */
 export async function cpuMicros(process: Pick<LocalProcess, "pid">): Promise<number> {
   const stat = await readFile(`/proc/${process.pid()}/stat`, "latin1");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -119,7 +120,7 @@ export async function megabytesOf(process: Pick<LocalProcess, "pid">): Promise<n
   return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1_024;
 }
 
-/** Durations of writing 4 KiB and fdatasync, one after the other, ascending. Milliseconds. */
+/** Latencies of sequential 4 KiB writes with fdatasync, in milliseconds, ascending. */
 export async function syncLatencies(directory: string): Promise<readonly number[]> {
   const path = join(directory, "sync-probe");
   const file = await open(path, "w");

@@ -1,17 +1,17 @@
-// A framework's event stream with as little work as can be: the benchmark shares its cores with what it measures. The
-// connection is read by hand, one record after the other out of the memory in which it came.
+// A minimal reader for a framework's event stream. It parses records in place to save CPU, because the benchmark shares
+// its cores with the masters.
 import { connect, type Socket } from "node:net";
 
 const HEAD_END = "\r\n\r\n";
 const LINE_END = "\r\n";
 const NEWLINE = 0x0a;
-/** The longest line before a chunk: eight hexadecimal digits and the line's end. */
+/** The longest chunk header: eight hexadecimal digits and CRLF. */
 const CHUNK_HEAD_BYTES_MAX = 10;
 
 export interface EventSocketHandlers {
   /** The value of Mesos-Stream-Id. */
   readonly onOpen: (streamId: string) => void;
-  /** A view, for the time of the call. */
+  /** The record is a view that is valid only during the call. */
   readonly onRecord: (record: Buffer) => void;
   readonly onFailure: (reason: string) => void;
 }
@@ -21,10 +21,10 @@ export class EventSocket {
   private readonly handlers: EventSocketHandlers;
   private isOpen = false;
   private closing = false;
-  /** What came last of a chunk, or of the answer's head, that is not there as a whole. */
+  /** The buffered part of an incomplete chunk or response header. */
   private rest: Buffer = Buffer.alloc(0);
 
-  /** @param request a whole SUBSCRIBE */
+  /** @param request a complete SUBSCRIBE request */
   constructor(api: string, request: Uint8Array, handlers: EventSocketHandlers) {
     const [host = "", port = ""] = api.split(":");
     this.handlers = handlers;
@@ -66,7 +66,7 @@ export class EventSocket {
     this.chunks(bytes.subarray(end + HEAD_END.length));
   }
 
-  /** Completes the chunk that was left with no more of the bytes than it needs. @returns what comes after it */
+  /** Completes the buffered chunk, copying only the bytes that it needs. @returns the remaining bytes */
   private joined(bytes: Buffer): Buffer {
     const { rest } = this;
     this.rest = Buffer.alloc(0);
@@ -87,14 +87,14 @@ export class EventSocket {
     if (at < bytes.length) this.rest = bytes.subarray(at);
   }
 
-  /** The master sends each record in a chunk of its own: its length in decimal digits, a newline, the event. */
+  /** The master sends each record in its own chunk: the length in decimal, a newline, and the event. */
   private chunk(bytes: Buffer, start: number, end: number): void {
     const recordAt = bytes.indexOf(NEWLINE, bytes.indexOf(NEWLINE, start) + 1) + 1;
     this.handlers.onRecord(bytes.subarray(recordAt, end - LINE_END.length));
   }
 }
 
-/** Where the chunk that begins there ends; -1 if that is not known yet. */
+/** Returns the end of the chunk at `start`, or -1 if its header is incomplete. */
 function chunkEnd(bytes: Buffer, start: number): number {
   const lineEnd = bytes.indexOf(NEWLINE, start);
   if (lineEnd < 0) return -1;

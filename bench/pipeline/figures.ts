@@ -1,4 +1,4 @@
-// From rounds to the rows of a table.
+// Formats measured rounds as a table.
 import type { Round } from "./rounds.ts";
 
 export interface Figures {
@@ -19,7 +19,7 @@ const COLUMNS: readonly (readonly [string, (figures: Figures) => string])[] = [
   ["events/s on two cores", (each) => whole(capacity(each))],
 ];
 
-/** Events a second if both cores did nothing but the three members' work. */
+/** The events per second that two cores could sustain if they ran only the three members. */
 export function capacity(each: Figures): number {
   return overRounds(each, ({ cpu, events }) => (2e6 * events) / (cpu.leader + cpu.followers));
 }
@@ -38,7 +38,7 @@ export function table(rows: readonly Figures[]): string {
     .join("\n");
 }
 
-/** Of ascending numbers. */
+/** The input must be sorted in ascending order. */
 export function quantile(ascending: ArrayLike<number>, part: number): number {
   return ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * part))] ?? Number.NaN;
 }

@@ -1,4 +1,4 @@
-// A framework's subscription for the benchmark: raw records of its stream, offers as they come, calls as bytes.
+// A minimal framework for benchmarks. It exposes raw event records and decoded offers, and builds calls as bytes.
 import { decodeProtobuf, encodeProtobuf } from "../../src/contract/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import type { Offer, SchedulerCall, TaskInfo } from "../../src/contract/types.ts";
@@ -7,12 +7,12 @@ import { EventSocket } from "./event-socket.ts";
 
 const TASK_CPUS = 0.001;
 const TASK_MEM = 1;
-/** Stands in a template where the number of a task goes. */
+/** Width of the task number in a template. */
 const TASK_DIGITS = 9;
 const TASK_PLACEHOLDER = "#".repeat(TASK_DIGITS);
 
 export interface FrameworkHandlers {
-  /** Every record of the stream but those that carry offers. */
+  /** Called for every record except SUBSCRIBED and OFFERS. */
   readonly onRecord: (record: Buffer) => void;
   readonly onOffers: (offers: readonly Offer[]) => void;
   readonly onFailure: (reason: string) => void;
@@ -20,14 +20,14 @@ export interface FrameworkHandlers {
 
 export interface BenchFramework {
   readonly id: string;
-  /** The bytes of a whole HTTP call. */
+  /** Builds the complete HTTP request for a call. */
   request(call: Omit<SchedulerCall, "framework_id">): Buffer;
-  /** Sends one call on a connection of its own; resolves at the 202. */
+  /** Sends one call on a new connection and resolves on the 202. */
   call(call: Omit<SchedulerCall, "framework_id">): Promise<void>;
   close(): void;
 }
 
-/** @param api of the leading master */
+/** @param api address of the leading master */
 export async function subscribe(
   api: string,
   name: string,
@@ -52,7 +52,7 @@ export async function subscribe(
 interface OpenStream {
   readonly stream: EventSocket;
   readonly streamId: string;
-  /** The framework's. */
+  /** The framework id. */
   readonly id: string;
 }
 
@@ -93,7 +93,7 @@ interface Template {
   readonly tasksAt: readonly number[];
 }
 
-/** ACCEPTs that launch tasks: built once for each agent, and from then on only numbers are written into the bytes. */
+/** Pre-encoded ACCEPT calls, one per agent. Each launch only patches the offer id and the task numbers. */
 export class LaunchTemplates {
   private readonly framework: BenchFramework;
   private readonly tasksPerCall: number;
@@ -101,14 +101,14 @@ export class LaunchTemplates {
   private readonly templates = new Map<string, Template>();
   private launched = 0;
 
-  /** @param idPrefix begins the id of each task, before its number */
+  /** @param idPrefix precedes the number in each task id */
   constructor(framework: BenchFramework, tasksPerCall: number, idPrefix = "") {
     this.framework = framework;
     this.tasksPerCall = tasksPerCall;
     this.idPrefix = idPrefix;
   }
 
-  /** A whole HTTP call that launches tasks of new ids on the offer. Valid until the next call for the same agent. */
+  /** Returns an HTTP request that launches new tasks on the offer. Valid until the next call for the same agent. */
   launch(offer: Offer): Buffer {
     const agentId = offer.agent_id.value;
     const template = this.template(agentId, offer.id.value.length);
@@ -151,7 +151,7 @@ function tinyTask(id: string, agentId: string): TaskInfo {
   };
 }
 
-/** Where the text begins, each time. */
+/** Returns the offsets of all occurrences. */
 export function placesOf(bytes: Buffer, text: string | Uint8Array): number[] {
   const places: number[] = [];
   for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + text.length)) places.push(at);

@@ -1,4 +1,4 @@
-// What a commit takes while something else goes on in the cluster: statuses of agents, as many at a time as a usual cluster has.
+// Measures commit latency under a typical load of agent status updates, while another workload runs.
 import { loadavg } from "node:os";
 import type { BenchCluster } from "./cluster.ts";
 import { quantile } from "./figures.ts";
@@ -15,14 +15,14 @@ export async function measureCommits(cluster: BenchCluster, stage: Stage, second
   return round;
 }
 
-/** A line. @param what went on meanwhile */
+/** Formats one line of results. @param label describes the concurrent workload */
 export function commitsText(what: string, { latencies, commands, seconds, cpu }: Round): string {
   const busy = Math.round(cpu.leader / seconds / 10_000);
   const rate = Math.round(commands / seconds);
   return `${what.padEnd(18)} ${rate} commits/s, ${timesText(latencies)}; leader ${busy} % of a core`;
 }
 
-/** @param times in any order. Milliseconds. */
+/** @param times milliseconds, in any order */
 export function timesText(times: readonly number[]): string {
   const ascending = times.toSorted((a, b) => a - b);
   const [p50, p99, longest] = [0.5, 0.99, 1].map((part) => quantile(ascending, part).toFixed(1));

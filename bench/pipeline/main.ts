@@ -1,6 +1,6 @@
-// The way of a command through three real masters on this machine: from the network through decide, Raft with fdatasync
-// on each member, and evolve, to the effect or answer that comes back to this process. Prints rates, latencies, and the
-// CPU time per event of each member; docs/reference/performance.md says what they mean.
+// Benchmarks the command pipeline on three real local masters: network, decide, Raft with fdatasync on each member,
+// evolve, and the resulting effect or response. Prints throughput, latency, and each member's CPU time per event. See
+// docs/reference/performance.md.
 // Usage: npm run bench:pipeline -- [--seconds N] [--rounds N] [--only statuses|calls|launches] [--profile]
 import { availableParallelism, cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
@@ -44,7 +44,7 @@ async function measureAll(cluster: BenchCluster, stage: Stage): Promise<readonly
     figures.push({ way, inFlight, rounds: await rounds(cluster, start) });
   };
   for (const inFlight of isWanted("statuses") ? IN_FLIGHT : []) {
-    await measure("status of an agent to UPDATE", inFlight, (tally) => statusLoop(stage, inFlight, tally));
+    await measure("agent status to UPDATE", inFlight, (tally) => statusLoop(stage, inFlight, tally));
   }
   for (const inFlight of isWanted("calls") ? IN_FLIGHT : []) {
     await measure("KILL to 202", inFlight, (tally) => callLoop(stage, inFlight, tally));

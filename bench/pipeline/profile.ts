@@ -1,4 +1,4 @@
-// Reads the CPU profiles of the masters: self time by room of the code, within stretches of time.
+// Reads the masters' CPU profiles and sums self time by module and function, within given intervals.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -21,17 +21,17 @@ export interface Stretch {
 }
 
 export interface Spent {
-  /** What the process was doing, busiest first, in parts of its busy time. */
+  /** Shares of the busy time, largest first. */
   readonly rooms: readonly (readonly [string, number])[];
   readonly functions: readonly (readonly [string, number])[];
-  /** Part of the time in which it did something. */
+  /** Fraction of the time in which the process was not idle. */
   readonly busy: number;
 }
 
-/** The profile that the process with this id has left. */
+/** Reads the profile written by the process with this id. */
 export async function readProfile(directory: string, pid: number): Promise<CpuProfile> {
   const name = (await readdir(directory)).find((each) => each.split(".")[3] === String(pid));
-  if (name === undefined) throw new Error(`process ${pid} has left no profile`);
+  if (name === undefined) throw new Error(`process ${pid} wrote no profile`);
   return JSON.parse(await readFile(join(directory, name), "utf8")) as CpuProfile;
 }
 

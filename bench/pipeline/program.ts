@@ -1,16 +1,15 @@
-// A benchmark as a whole program, with a cluster of its own: nothing is left of that, whether all was measured, something failed or
-// somebody ended it.
+// Runs a benchmark with its own cluster, and removes the cluster on success, failure or a signal.
 import { type BenchCluster, startBenchCluster } from "./cluster.ts";
 
 export interface Program {
-  /** Each master writes a CPU profile when it ends. */
+  /** Each master writes a CPU profile on exit. */
   readonly profiled?: boolean;
   measure(cluster: BenchCluster): Promise<void>;
-  /** Before the cluster is removed, however it has come to that. */
+  /** Always called before the cluster is removed. */
   end?(cluster: BenchCluster): Promise<void>;
 }
 
-/** The process ends with it. */
+/** Exits the process when done. */
 export async function runProgram({ profiled = false, measure, end }: Program): Promise<void> {
   const cluster = await startBenchCluster(profiled);
   let ending = false;
@@ -22,7 +21,7 @@ export async function runProgram({ profiled = false, measure, end }: Program): P
     process.exit();
   };
   const giveUp = (reason: unknown): void => {
-    // What breaks when the masters end is no news.
+    // Errors are expected while the masters shut down.
     if (!ending) note(reason);
     void leave();
   };

@@ -1,4 +1,4 @@
-// Rounds: what is counted in a stretch of time, and what it cost the members in CPU time meanwhile.
+// Measures a workload in rounds: throughput, latency and the members' CPU time.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BenchCluster, cpuMicros } from "./cluster.ts";
 
@@ -6,23 +6,23 @@ export interface Round {
   readonly commands: number;
   readonly events: number;
   readonly seconds: number;
-  /** From sending a command to its answer, ascending. Milliseconds. */
+  /** Command latencies in milliseconds, ascending. */
   readonly latencies: readonly number[];
-  /** CPU time of the leader, of both followers, and of this process. Microseconds. */
+  /** CPU time in microseconds of the leader, both followers together, and this process. */
   readonly cpu: { readonly leader: number; readonly followers: number; readonly client: number };
-  /** On the monotonic clock. Microseconds. */
+  /** Microseconds on the monotonic clock. */
   readonly from: number;
   readonly until: number;
 }
 
-/** What a workload tells the round in which it runs. */
+/** Collects a workload's results for the current round. */
 export interface Tally {
-  /** Called for each answer. @param startedAt of performance.now() when the command was sent */
+  /** Called for each response. @param startedAt performance.now() when the command was sent */
   count(startedAt: number, events: number): void;
 }
 
 export interface Running {
-  /** No new commands; resolves when all that were sent are answered. */
+  /** Stops sending and resolves when all commands in flight have completed. */
   stop(): Promise<void>;
 }
 
@@ -33,7 +33,7 @@ export interface RoundsOptions {
   readonly warmUpSeconds: number;
 }
 
-/** Runs a workload without a break; the first part of it counts for nothing. */
+/** Runs a workload continuously and discards the warm-up. */
 export async function measureRounds(
   { cluster, rounds, seconds, warmUpSeconds }: RoundsOptions,
   start: (tally: Tally) => Running,
@@ -85,8 +85,8 @@ async function sample(cluster: BenchCluster) {
 }
 
 /**
- * Keeps a number of commands in flight: each slot sends its next one when the one before is answered.
- * @param send must call `done` once, later
+ * Keeps a fixed number of commands in flight: each slot sends its next command when the previous one completes.
+ * @param send must call `done` once, asynchronously
  */
 export function closedLoop(
   inFlight: number,

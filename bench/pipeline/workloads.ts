@@ -1,4 +1,4 @@
-// The three ways in that are measured: statuses of agents, calls of a framework, and calls that lead to many events each.
+// The three workloads: agent status updates, single-event framework calls, and ACCEPT calls that produce many events.
 import { EventEmitter, on } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { STATUSES_PER_FRAME_MAX, type StatusReport } from "../../src/contract/agent-protocol.ts";
@@ -8,18 +8,18 @@ import { CallSocket } from "./call-socket.ts";
 import { type BenchFramework, LaunchTemplates, placesOf, subscribe } from "./framework.ts";
 import { closedLoop, type Running, type Tally } from "./rounds.ts";
 
-/** Agents of the cluster; tasks of the first two workloads are spread over them. */
+/** The tasks of the first two workloads are spread over these agents. */
 const AGENTS = 64;
 const TASKS_PER_AGENT = 16;
-/** Of its tasks an agent may speak in one frame. */
+/** Status updates per batched frame. */
 const STATUSES_PER_FRAME = STATUSES_PER_FRAME_MAX;
-/** Registered at the same time. */
+/** Concurrent registrations. */
 const AGENTS_AT_ONCE = 64;
-/** ACCEPTs in flight while the tasks are launched that the others need. */
+/** Concurrent ACCEPTs during setup. */
 const ACCEPTS_AT_ONCE = 4;
-/** Tasks that one ACCEPT launches in the third. */
+/** Tasks per ACCEPT in the third workload. */
 const TASKS_PER_ACCEPT = 100;
-/** By then the offers have come that were made before a SUPPRESS. Milliseconds. */
+/** Time to wait for offers that were made before a SUPPRESS. */
 const LAST_OFFERS_MS = 300;
 const UUID_MARK = Buffer.from("tepuiben", "latin1");
 const OTHER_MARK = Buffer.from("tepuioth", "latin1");
@@ -28,22 +28,22 @@ const UUID_BYTES = 16;
 export interface Stage {
   readonly api: string;
   readonly agents: readonly BenchAgent[];
-  /** Has all the tasks; takes no more offers. */
+  /** Owns all tasks and has suppressed offers. */
   readonly framework: BenchFramework;
   readonly tasks: readonly { readonly id: string; readonly agent: BenchAgent }[];
-  /** Called with the number of a status when the framework has been told. */
+  /** Sets the callback that receives a status's sequence number when its UPDATE arrives. */
   onUpdate(action: (number: number) => void): void;
   close(): void;
 }
 
 export interface StageOptions {
-  /** Begins the id of each task. */
+  /** Prefix of each task id. */
   readonly idPrefix?: string;
   readonly tasksPerAgent?: number;
   readonly agents?: number;
 }
 
-/** Registers agents, and a framework that launches the tasks of which the agents then speak. */
+/** Registers the agents and a framework, and launches the tasks that the workloads use. */
 export async function setStage(
   api: string,
   { idPrefix = "", tasksPerAgent = TASKS_PER_AGENT, agents: count = AGENTS }: StageOptions = {},
@@ -82,7 +82,7 @@ export async function setStage(
   const byId = new Map(agents.map((agent) => [agent.id, agent]));
   const tasks = launched.flatMap((agentId, turn) => {
     const agent = byId.get(agentId);
-    if (agent === undefined) throw new Error(`an offer of the unknown agent ${agentId}`);
+    if (agent === undefined) throw new Error(`received an offer for the unknown agent ${agentId}`);
     return Array.from({ length: tasksPerAgent }, (_, i) => ({
       id: idPrefix + String(turn * tasksPerAgent + i).padStart(9, "0"),
       agent,
@@ -136,15 +136,15 @@ async function launchOnAll(
 }
 
 /**
- * TASK_RUNNING again and again, each with a new uuid; answered when the framework gets the UPDATE.
- * @param data of each status
+ * Sends TASK_RUNNING repeatedly, each time with a new UUID. A command completes when the framework receives the UPDATE.
+ * @param data the payload of each status
  */
 export function statusLoop(stage: Stage, inFlight: number, tally: Tally, data?: Uint8Array): Running {
   const open = new Map<number, () => void>();
   let sent = 0;
   stage.onUpdate((number) => {
     const done = open.get(number);
-    if (done === undefined) fail(`an UPDATE for status ${number}, which is not open`);
+    if (done === undefined) fail(`received an UPDATE for status ${number}, which is not in flight`);
     open.delete(number);
     done?.();
   });
@@ -160,7 +160,7 @@ export function statusLoop(stage: Stage, inFlight: number, tally: Tally, data?: 
   });
 }
 
-/** Packed once; the number of each status is written into its uuid. */
+/** Encoded once; each status's sequence number is then patched into its UUID. */
 function statusFrame(frameworkId: string, taskId: string, agentId: string, data?: Uint8Array) {
   const report = statusReport(frameworkId, taskId, agentId, UUID_MARK, data);
   const bytes = Buffer.from(packFrame({ kind: "status", ...report }));
@@ -191,8 +191,8 @@ function statusReport(
 }
 
 /**
- * Frames with a status of each of an agent's tasks, one frame under way for each agent; answered when the framework
- * gets the UPDATE of the frame's last status. The stage has as many tasks for each agent as fit into a frame.
+ * Sends frames with one status per task, with one frame in flight per agent. A frame completes when the framework
+ * receives the UPDATE for its last status. The fixture must have exactly one frame's worth of tasks per agent.
  */
 export function statusesLoop(stage: Stage, tally: Tally): Running {
   const open = new Map<number, () => void>();
@@ -219,7 +219,7 @@ export function statusesLoop(stage: Stage, tally: Tally): Running {
   });
 }
 
-/** Only the last status has the mark that the framework looks for. */
+/** Only the last status has the marker that the framework looks for. */
 function statusesFrame(frameworkId: string, taskIds: readonly string[], agentId: string) {
   const statuses = taskIds.map((id, i) =>
     statusReport(frameworkId, id, agentId, i < taskIds.length - 1 ? OTHER_MARK : UUID_MARK),
@@ -230,8 +230,8 @@ function statusesFrame(frameworkId: string, taskIds: readonly string[], agentId:
 }
 
 /**
- * KILL of tasks that live: one event each, told to the agent, which does nothing; answered by the 202.
- * @param callsPerConnection in flight at once
+ * Sends KILL for running tasks. Each produces one event, which the agent ignores, and completes on the 202.
+ * @param callsPerConnection pipelining depth
  */
 export function callLoop(stage: Stage, inFlight: number, tally: Tally, callsPerConnection = 1): Running {
   const count = Math.ceil(inFlight / callsPerConnection);
@@ -251,7 +251,7 @@ export function callLoop(stage: Stage, inFlight: number, tally: Tally, callsPerC
   };
 }
 
-/** ACCEPTs of a hundred tasks each, as fast as offers come; answered by the 202. */
+/** Sends ACCEPTs of 100 tasks as fast as offers arrive. Each completes on the 202. */
 export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Running> {
   const offers: Offer[] = [];
   let onOffers: () => void = () => undefined;
@@ -285,7 +285,7 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
         });
       }
     };
-    /** What is left of the offers comes back; offers for it are asked for before nothing is left to do. */
+    /** Revives early, so that the unused resources are offered again before the pipeline runs dry. */
     const answered = (): void => {
       if (stopping !== null) {
         if (open === 0 && !reviving) stopping();
@@ -313,7 +313,7 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
   };
 }
 
-/** What was measured would mean nothing; whoever started us cleans up. */
+/** Aborts the benchmark, whose results would be invalid. The top-level error handler cleans up. */
 export function fail(reason: string): void {
-  throw new Error(`the benchmark cannot go on: ${reason}`);
+  throw new Error(`benchmark aborted: ${reason}`);
 }

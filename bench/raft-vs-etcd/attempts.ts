@@ -1,16 +1,16 @@
-// On a machine that others load a leader may lose its office in the middle of a measurement, which then means nothing.
-// Such a measurement is begun again with a new cluster, and said to be.
+// Retries a measurement with a new cluster and reports the retry. On a loaded machine, a leader change can invalidate a
+// measurement.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Cleanup } from "./cleanup.ts";
 
 const ATTEMPTS_MAX = 4;
-/** By then the connections of a cluster that is gone have said that they are closed. Milliseconds. */
+/** Time for the close events of a removed cluster's connections to arrive. */
 const AFTERMATH_MS = 500;
 
 export interface Attempts {
-  /** Runs the action, again if it fails; whatever it had started is undone before. */
+  /** Runs the action. If it fails, cleans up and retries. */
   run<Result>(action: () => Promise<Result>): Promise<Result>;
-  /** An error that was thrown where nobody waits. @returns whether it ends the attempt under way, or belongs to an older one */
+  /** Handles an uncaught error. @returns true if it belongs to the current attempt or an earlier one */
   take(error: unknown): boolean;
 }
 
@@ -31,7 +31,7 @@ export function createAttempts(cleanup: Cleanup, progress: (text: string) => voi
           await cleanup.run();
           await sleep(AFTERMATH_MS);
           if (attempt === ATTEMPTS_MAX) throw error;
-          progress(`once more, for ${error instanceof Error ? error.message : String(error)}`);
+          progress(`retrying after: ${error instanceof Error ? error.message : String(error)}`);
         } finally {
           onError = null;
         }

@@ -1,4 +1,4 @@
-// etcd's own measurement: `etcdctl check perf`, which writes 1 KB values for a minute and says how many it got through.
+// Runs etcd's own benchmark, `etcdctl check perf`, which writes 1 KB values for a minute and reports the throughput.
 import type { EtcdCluster } from "./etcd-cluster.ts";
 
 export interface CheckPerf {
@@ -7,13 +7,13 @@ export interface CheckPerf {
 }
 
 /**
- * With load xl: 1,000 clients, and no more than 15,000 writes a second. A minute. Null if it gave up: on a machine that is
- * too busy for etcd it says nothing but that there were too many errors.
+ * Uses load xl: 1,000 clients and at most 15,000 writes per second. Returns null if it aborts with too many errors,
+ * which happens on an overloaded machine.
  */
 export async function checkPerf(etcd: EtcdCluster): Promise<CheckPerf | null> {
   const text = await etcd
     .ctl(["check", "perf", "--load=xl"])
-    // It fails when etcd does not reach what it was written for; what it measured stands in its output all the same.
+    // It exits with an error if etcd misses the target, but still prints the measurements.
     .catch((error: unknown) => outputOf(error));
   const writes = /Throughput[^:]*?:? ?(?:is )?(\d+) writes\/s/.exec(text)?.[1];
   const slowest = /Slowest request took[^\d]*([\d.]+)s/.exec(text)?.[1];

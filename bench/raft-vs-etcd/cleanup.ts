@@ -1,9 +1,9 @@
-// What must be undone however the benchmark ends: processes, and folders with their data.
+// Cleanup actions that must run however the benchmark ends: stopping processes and removing data directories.
 
 export interface Cleanup {
-  /** @returns what undoes it now, once */
+  /** @returns a function that runs the action now, at most once */
   add(undo: () => Promise<void>): () => Promise<void>;
-  /** Undoes all that is left. */
+  /** Runs all remaining actions. */
   run(): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
-// Three etcd members of Debian's package on this machine, each with its own data directory on the disk on which Tepui's
-// members lie too, and with fsync on, as is etcd's default.
+// Starts three local etcd members from Debian's package. Their data directories are on the same disk as Tepui's, and
+// fsync is on, as by default.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createWriteStream } from "node:fs";
@@ -15,19 +15,19 @@ import type { Address } from "./grpc-puts.ts";
 const MEMBERS = 3;
 const PORT_STEP = 10;
 const PEER_PORT_OFFSET = 1;
-/** The default of 2 GB would end a long run: nothing is compacted while it lasts. */
+/** The default quota of 2 GB would end a long run, because nothing is compacted. */
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const POLL_MS = 100;
 const PATIENCE_MS = 20_000;
 
 export interface EtcdCluster {
   readonly version: string;
-  /** Of the leader's gRPC port. */
+  /** The leader's gRPC address. */
   readonly leader: Address;
   readonly pids: readonly number[];
-  /** Runs etcdctl against the leader and resolves with what it prints. */
+  /** Runs etcdctl against the leader and returns its output. */
   ctl(words: readonly string[]): Promise<string>;
-  /** Nothing is left of it. */
+  /** Stops the members and deletes their data. */
   remove(): Promise<void>;
 }
 
@@ -108,7 +108,7 @@ async function findLeader(members: readonly Member[]): Promise<Address> {
     if (statuses.length === MEMBERS && leader !== undefined) return leader;
     await sleep(POLL_MS);
   }
-  throw new Error(`no etcd leads after ${PATIENCE_MS} ms`);
+  throw new Error(`etcd has no leader after ${PATIENCE_MS} ms`);
 }
 
 async function etcdctl(endpoints: readonly Address[], words: readonly string[]): Promise<string> {

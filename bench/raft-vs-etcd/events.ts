@@ -1,5 +1,5 @@
-// Events a second when a command carries a hundred of them, through all three members on this machine's cores, the client
-// on them too: frames of an agent with a hundred statuses, and ACCEPTs that launch a hundred tasks.
+// Measures events per second for commands that carry 100 events each: batched status updates, and ACCEPTs that launch
+// 100 tasks. All three members and the client share this machine's cores.
 import { STATUSES_PER_FRAME_MAX } from "../../src/contract/agent-protocol.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import { capacity } from "../pipeline/figures.ts";
@@ -10,13 +10,13 @@ import { median } from "./level.ts";
 
 export interface EventsFigures {
   readonly way: string;
-  /** Median of the rounds, measured. */
+  /** Median of the rounds. */
   readonly eventsPerSecond: number;
-  /** CPU time of an event: leader, each follower, client. Microseconds, medians. */
+  /** Median CPU time per event, in microseconds, here and in the next two fields. */
   readonly leaderMicros: number;
   readonly followerMicros: number;
   readonly clientMicros: number;
-  /** Events a second if two cores did nothing but the members' work. */
+  /** The events per second that two cores could sustain if they ran only the members. */
   readonly twoCores: number;
 }
 

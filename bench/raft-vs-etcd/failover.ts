@@ -1,6 +1,6 @@
-// How long a cluster takes no writes when its leader is killed: from SIGKILL to the first SUBSCRIBE that one of the others
-// answers with 200, which it does when the subscription is committed. Default settings; what was killed is started
-// again and has caught up before the next is killed.
+// Measures write unavailability after a leader crash: the time from SIGKILL until another master responds 200 to a
+// SUBSCRIBE, which requires a commit. Uses default settings. The killed master restarts and catches up before the next
+// kill.
 import { setTimeout as sleep } from "node:timers/promises";
 import { encodeProtobuf } from "../../src/contract/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
@@ -9,11 +9,11 @@ import { startBenchCluster } from "../pipeline/cluster.ts";
 import { quantile } from "../pipeline/figures.ts";
 import type { Cleanup } from "./cleanup.ts";
 
-/** Between two attempts at one member: what is measured is never more than this too long. Milliseconds. */
+/** Retry interval per member, which bounds the measurement error. */
 const RETRY_MS = 3;
 const POLL_MS = 20;
 const PATIENCE_MS = 30_000;
-/** So that kills come at all moments between heartbeats. Milliseconds. */
+/** A random delay, so that kills are spread over the heartbeat interval. */
 const CALM_MS_MIN = 200;
 const CALM_MS_SPREAD = 100;
 const PROTOBUF = "application/x-protobuf";
@@ -53,7 +53,7 @@ export async function measureFailover(kills: number, cleanup: Cleanup): Promise<
   };
 }
 
-/** Milliseconds. */
+/** Returns the failover time in milliseconds. */
 async function killLeader(masters: readonly LocalProcess[]): Promise<number> {
   const leader = await leaderOf(masters);
   const others = masters.filter((each) => each !== leader);
@@ -67,7 +67,7 @@ async function killLeader(masters: readonly LocalProcess[]): Promise<number> {
   return committedAt - killedAt;
 }
 
-/** When a SUBSCRIBE at this member was committed. */
+/** Returns the time at which a SUBSCRIBE to this member was committed. */
 async function firstCommit(master: LocalProcess, stop: AbortSignal): Promise<number> {
   const body = encodeProtobuf(messageTypes.SchedulerCall, {
     type: "SUBSCRIBE",
@@ -89,15 +89,15 @@ async function firstCommit(master: LocalProcess, stop: AbortSignal): Promise<num
     if (answer.status === 200) return answeredAt;
     await sleep(RETRY_MS);
   }
-  throw new Error(`no master took a write for ${PATIENCE_MS} ms`);
+  throw new Error(`no master accepted a write within ${PATIENCE_MS} ms`);
 }
 
 async function leaderOf(masters: readonly LocalProcess[]): Promise<LocalProcess> {
   for (const master of masters) if ((await statusOf(master))?.ready === true) return master;
-  throw new Error("no master leads");
+  throw new Error("there is no leader");
 }
 
-/** All run, one leads, and the others have applied what it has committed. */
+/** Waits until all masters are running and have applied the leader's committed entries. */
 async function allInStep(masters: readonly LocalProcess[]): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   while (performance.now() < deadline) {

@@ -1,6 +1,6 @@
-// Puts to etcd over gRPC: one connection that carries many at a time. A general gRPC client would cost as much of the
-// shared cores as an etcd member does; this one sends bytes made beforehand and reads of an answer that it is none of
-// an error: those have no message, only trailers.
+// A minimal gRPC client that multiplexes etcd puts on one connection. A general client would use as much CPU as an etcd
+// member. This one sends pre-encoded requests and only checks that each response has a message, since errors have only
+// trailers.
 import { connect, type Socket } from "node:net";
 import {
   clientSettings,
@@ -23,7 +23,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** Names of the static table of header fields (RFC 7541, appendix A). */
+/** Indexes in the HPACK static table (RFC 7541, appendix A). */
 const METHOD_POST = 0x83;
 const SCHEME_HTTP = 0x86;
 const AUTHORITY = 1;
@@ -49,13 +49,13 @@ export class PutConnection {
   private readonly open = new Map<number, Open>();
   private waiting: Waiting[] = [];
   private nextStream = 1;
-  /** Bytes of DATA that etcd takes now. */
+  /** The flow-control window: bytes of DATA that etcd currently accepts. */
   private window = WINDOW_BYTES_AT_FIRST;
   private received = 0;
   private gathering = false;
   private closed = false;
 
-  /** @param onFailure an answer that is an error, or a connection that ends before `close` */
+  /** @param onFailure called on an error response, or if the connection closes before `close` */
   constructor(address: Address, onFailure: (reason: string) => void) {
     this.onFailure = onFailure;
     this.head = requestHead(address);
@@ -71,7 +71,7 @@ export class PutConnection {
     this.socket.on("close", () => this.fail("etcd closed the connection"));
   }
 
-  /** @param request of `putRequest`; `done` is called when etcd has committed the put */
+  /** Calls `done` when etcd has committed the put. @param request built by `putRequest` */
   send(request: Uint8Array, done: () => void): void {
     if (this.window < request.length - FRAME_HEAD_BYTES) this.waiting.push({ request, done });
     else this.write(request, done);
@@ -82,7 +82,7 @@ export class PutConnection {
     this.socket.destroy();
   }
 
-  /** What is sent in one turn leaves in one system call. */
+  /** Requests of one event-loop tick are written in one system call. */
   private write(request: Uint8Array, done: () => void): void {
     const stream = this.nextStream;
     this.nextStream += 2;
@@ -138,7 +138,7 @@ export class PutConnection {
     const open = this.open.get(stream);
     this.open.delete(stream);
     if (open?.hasMessage === true) open.done();
-    else this.fail("etcd answered a put with an error");
+    else this.fail("etcd responded to a put with an error");
   }
 
   private fail(reason: string): void {
@@ -148,7 +148,7 @@ export class PutConnection {
   }
 }
 
-/** A DATA frame that carries one etcdserverpb.PutRequest; the number of the stream is written into it when it is sent. */
+/** A DATA frame with one etcdserverpb.PutRequest. The stream id is filled in when it is sent. */
 export function putRequest(key: string, value: Uint8Array): Uint8Array {
   const message = Buffer.concat([field(1, Buffer.from(key, "utf8")), field(2, value)]);
   const head = Buffer.alloc(GRPC_HEAD_BYTES);
@@ -156,7 +156,7 @@ export function putRequest(key: string, value: Uint8Array): Uint8Array {
   return frame(FRAME.data, FLAG_END, 0, Buffer.concat([head, message]));
 }
 
-/** A length-delimited field of protobuf. @param number below 16 */
+/** Encodes a length-delimited protobuf field. @param number must be below 16 */
 function field(number: number, bytes: Uint8Array): Buffer {
   const head: number[] = [(number << 3) | 2];
   let length = bytes.length;

@@ -1,9 +1,9 @@
-// The memory in use of another Node process, by its inspector.
+// Reads another Node process's heap usage through its inspector.
 
 const LISTENING = /Debugger listening on (ws:\/\/\S+)/g;
 
 export interface HeapReader {
-  /** Bytes in use after a full garbage collection, those of byte arrays outside of the heap among them. */
+  /** Bytes in use after a full garbage collection, including array buffers outside the heap. */
   liveBytes(): Promise<number>;
   close(): void;
 }
@@ -13,13 +13,13 @@ interface HeapUsage {
   readonly backingStorageSize: number;
 }
 
-/** Flags of a process whose heap is to be read; its log then says where. */
+/** Node flags that enable the inspector. The process logs the inspector's URL. */
 export const INSPECTED: readonly string[] = ["--inspect=127.0.0.1:0"];
 
-/** @param log what the process has written to standard error */
+/** @param log the process's standard error output */
 export async function readHeap(log: string): Promise<HeapReader> {
   const url = [...log.matchAll(LISTENING)].at(-1)?.[1];
-  if (url === undefined) throw new Error("the process does not say where its inspector listens");
+  if (url === undefined) throw new Error("the process did not log an inspector URL");
   const socket = new WebSocket(url);
   const waiting = new Map<number, (result: unknown) => void>();
   await new Promise<void>((resolve, reject) => {

@@ -1,5 +1,5 @@
-// The few frames of HTTP/2 (RFC 9113) that a gRPC client needs, written and read by hand so that the client takes as
-// little as can be of the cores that it shares with what it measures.
+// Encodes and decodes the few HTTP/2 frames (RFC 9113) that a gRPC client needs. Hand-written to save CPU, because the
+// client shares its cores with the servers.
 
 export const FRAME = {
   data: 0,
@@ -14,7 +14,7 @@ export const FRAME = {
 export const FLAG_END = 1;
 export const FLAG_END_HEADERS = 4;
 export const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
-/** Flow-control window of a connection before anything is said about it. Bytes. */
+/** A connection's initial flow-control window. */
 export const WINDOW_BYTES_AT_FIRST = 65_535;
 export const WINDOW_BYTES_MAX = 2 ** 31 - 1;
 export const FRAME_HEAD_BYTES = 9;
@@ -26,7 +26,7 @@ export interface Frame {
   readonly type: number;
   readonly flags: number;
   readonly stream: number;
-  /** A view of what was read. */
+  /** A view of the input buffer. */
   readonly payload: Buffer;
 }
 
@@ -40,7 +40,7 @@ export function frame(type: number, flags: number, stream: number, payload: Uint
   return bytes;
 }
 
-/** No compression table, so that header blocks need not be decoded in order; windows as large as they can be. */
+/** Disables the dynamic table, so that header blocks need not be decoded, and maximizes the windows. */
 export function clientSettings(): Buffer {
   const settings = [
     [SETTING.headerTableSize, 0],
@@ -55,19 +55,19 @@ export function clientSettings(): Buffer {
   return frame(FRAME.settings, 0, 0, payload);
 }
 
-/** Allows the other side that many bytes more on the whole connection. */
+/** Increases the connection-level flow-control window. */
 export function windowUpdate(bytes: number): Buffer {
   const payload = Buffer.alloc(4);
   payload.writeUInt32BE(bytes);
   return frame(FRAME.windowUpdate, 0, 0, payload);
 }
 
-/** A header field without Huffman coding and without an entry in the table (RFC 7541, section 6.2.2). */
+/** A literal header field without indexing or Huffman coding (RFC 7541, section 6.2.2). */
 export function literalHeader(name: number | string, value: string): Buffer {
   return Buffer.concat([typeof name === "number" ? indexedName(name) : literalName(name), text(value)]);
 }
 
-/** Of the static table; an index of 15 and more takes a second byte. */
+/** An index in the static table. Indexes from 15 need a second byte. */
 function indexedName(index: number): Buffer {
   return Buffer.from(index < 15 ? [index] : [15, index - 15]);
 }
@@ -76,12 +76,12 @@ function literalName(name: string): Buffer {
   return Buffer.concat([Buffer.from([0]), text(name)]);
 }
 
-/** Shorter than 127 bytes. */
+/** The value must be shorter than 127 bytes. */
 function text(value: string): Buffer {
   return Buffer.concat([Buffer.from([value.length]), Buffer.from(value, "latin1")]);
 }
 
-/** Cuts what comes over a connection into frames. */
+/** Splits a byte stream into frames. */
 export function frameCutter(onFrame: (frame: Frame) => void): (bytes: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
   return (bytes) => {

@@ -1,19 +1,19 @@
-// What a number of writers in flight get done in a stretch of time, how long each write took, and what it cost in CPU time.
+// Measures throughput, latency and CPU usage at one concurrency level.
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { quantile } from "../pipeline/figures.ts";
 import type { Running, Tally } from "../pipeline/rounds.ts";
 
-/** Of /proc/<pid>/stat; the same on every Linux that Node runs on. */
+/** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */
 const CLOCK_TICKS_PER_SECOND = 100;
 const UTIME_AFTER_NAME = 11;
 
 export interface Level {
   readonly writesPerSecond: number;
-  /** Of single writes, from sending to the answer. Milliseconds. */
+  /** Write latency in milliseconds. */
   readonly p50: number;
   readonly p99: number;
-  /** Cores in use: by the members together, and by this process. */
+  /** Cores used by all members together, and by this process. */
   readonly memberCores: number;
   readonly clientCores: number;
 }
@@ -61,7 +61,7 @@ async function cpuSeconds(pid: number): Promise<number> {
   return (Number(fields[UTIME_AFTER_NAME]) + Number(fields[UTIME_AFTER_NAME + 1])) / CLOCK_TICKS_PER_SECOND;
 }
 
-/** The middle one; of two the greater. */
+/** For an even count, returns the upper of the two middle values. */
 export function median(values: readonly number[]): number {
   return quantile(
     values.toSorted((a, b) => a - b),

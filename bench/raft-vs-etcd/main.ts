@@ -1,5 +1,5 @@
-// Tepui beside etcd on this machine: three members of each, data on the same disk, fsync on, in turn in one run; then what
-// has no like in etcd: events of large commands, failover, memory. docs/reference/performance.md says what the figures mean.
+// Compares Tepui with etcd on this machine: three members each, the same disk, fsync on, in alternating rounds. Then
+// measures Tepui alone: batched events, failover and memory. See docs/reference/performance.md.
 // Usage: npm run bench:etcd -- [--only writes,events,failover,memory] [--rounds N] [--seconds N] [--no-check-perf]
 //        [--kills N] [--events N] [--json]
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
@@ -61,7 +61,7 @@ async function main(): Promise<void> {
 async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
   const wanted = values.only.split(",");
   const unknown = wanted.find((each) => !PARTS.some((part) => part === each));
-  if (unknown !== undefined) throw new Error(`there is no part '${unknown}': ${PARTS.join(", ")}`);
+  if (unknown !== undefined) throw new Error(`unknown part '${unknown}'; expected one of: ${PARTS.join(", ")}`);
   const rounds = Number(values.rounds);
   const timing = { rounds, seconds: Number(values.seconds), warmUpSeconds: WARM_UP_SECONDS };
   const before = await machine();

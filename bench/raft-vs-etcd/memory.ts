@@ -1,6 +1,6 @@
-// Whether a member's memory grows with the events that it has seen: tasks are launched a hundred at a time and finish at
-// once, so that every event of the usual life comes in its turn while the cluster stays as large as it is. After each
-// twentieth part of the events the load rests, and each member's resident and live memory are read.
+// Measures whether a member's memory grows with the number of events. Tasks are launched 100 at a time and finish
+// immediately, so the cluster's size stays constant. The load pauses twenty times to sample each member's resident and
+// live memory.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -18,17 +18,17 @@ import { INSPECTED, readHeap } from "./heap.ts";
 const AGENTS = 32;
 const TASKS_PER_ACCEPT = 100;
 const SAMPLES = 20;
-/** The load rests so long before memory is read. Milliseconds. */
+/** Pause before each sample. */
 const REST_MS = 500;
 const POLL_MS = 50;
 const MIB = 1024 * 1024;
 
 export interface MemorySample {
-  /** Since the log began. */
+  /** Total events in the log. */
   readonly events: number;
-  /** Of the member that uses most. MiB. */
+  /** Maximum over the members. */
   readonly residentMiB: number;
-  /** Heap and byte arrays after a full garbage collection; of the member that uses most. MiB. */
+  /** Heap and array buffers after a full garbage collection; maximum over the members. */
   readonly liveMiB: number;
 }
 
@@ -77,7 +77,7 @@ interface Load {
   close(): void;
 }
 
-/** ACCEPTs of a hundred tasks, one at a time for each agent, as fast as offers come. */
+/** Sends ACCEPTs of 100 tasks as fast as offers arrive, with at most one in flight per agent. */
 async function startLoad(api: string): Promise<Load> {
   const agents = await Promise.all(
     Array.from({ length: AGENTS }, (_, i) => registerAgent(api, `memory-${i}`, fail, finished)),
@@ -135,7 +135,7 @@ async function startLoad(api: string): Promise<Load> {
   };
 }
 
-/** Without a uuid: nobody acknowledges it, and the task is over at once. */
+/** The status has no UUID, so it needs no acknowledgement and the task completes immediately. */
 function finished({ framework, task }: RunTask, agentId: string): FromAgent {
   return {
     kind: "status",

@@ -1,4 +1,4 @@
-// The figures beside each other, what they are as ratios, and which targets they meet.
+// Formats the results, their ratios to etcd, and whether they meet the targets.
 import type { EventsFigures } from "./events.ts";
 import type { FailoverFigures } from "./failover.ts";
 import { median } from "./level.ts";
@@ -24,7 +24,7 @@ export interface Target {
 
 const EVENTS_PER_SECOND = 50_000;
 const FAILOVER_MS = 500;
-/** Of live memory, from the first quarter of the samples to the last: more than this counts as growth. */
+/** The highest acceptable ratio of live memory in the last quarter of the samples to the first. */
 const GROWTH_MAX = 1.1;
 
 export function isMet({ kind, figure, bound }: Target): boolean {
@@ -158,7 +158,7 @@ function writesText({ etcdVersion, rows, checkPerf }: Writes): string {
   return `${table([head, ...body])}\n${own}\n${ratiosText(rows)}`;
 }
 
-/** Tepui's rates as ratios to etcd's at as many writers, by the same kind of client. */
+/** Tepui's results as ratios to etcd's, with the same number of writers and the same kind of client. */
 function ratiosText(rows: readonly WritesRow[]): string {
   const lines = rows.flatMap(({ way, writers, level }) => {
     const etcd = rows.find((row) => row.way === "etcd, our client" && row.writers === writers)?.level;
@@ -174,7 +174,7 @@ function eventsText(events: EventsFigures): string {
   const micros = [leaderMicros, followerMicros, clientMicros].map((value) => value.toFixed(1));
   return [
     `${events.way}: ${shown(events.eventsPerSecond)} events/s`,
-    `µs of CPU time an event: leader ${micros[0]}, each follower ${micros[1]}, client ${micros[2]}`,
+    `CPU time per event in µs: leader ${micros[0]}, each follower ${micros[1]}, client ${micros[2]}`,
     `by CPU time, two cores for the members alone: ${shown(events.twoCores)} events/s`,
   ].join("\n");
 }
@@ -192,7 +192,7 @@ function memoryText({ samples, seconds }: MemoryFigures): string {
   return `${table([["events", "resident MiB", "live MiB"], ...rows])}\nin ${seconds.toFixed(0)} s`;
 }
 
-/** The first column to the left, the others to the right. */
+/** Left-aligns the first column and right-aligns the others. */
 function table(cells: readonly (readonly string[])[]): string {
   const widths = (cells[0] ?? []).map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
   return cells
@@ -203,7 +203,7 @@ function table(cells: readonly (readonly string[])[]): string {
     .join("\n");
 }
 
-/** Three digits that count, or whole. */
+/** Rounds to three significant digits, or to an integer from 100. */
 function shown(value: number): string {
   return value >= 100 ? Math.round(value).toLocaleString("en") : value.toPrecision(3);
 }

@@ -1,4 +1,4 @@
-// 1 KB writes from outside the members, each answered after its commit: etcd and Tepui in turn, round after round.
+// Measures 1 KB client writes, each acknowledged after its commit. etcd and Tepui alternate in every round.
 import type { BenchCluster } from "../pipeline/cluster.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import { closedLoop, type Running, type Tally } from "../pipeline/rounds.ts";
@@ -19,11 +19,11 @@ export type Way =
 
 const VALUE_BYTES = 1024;
 const KEY_BYTES = 32;
-/** The same on both sides: so many writes are in flight on each connection, if there are as many writers. */
+/** Maximum writes in flight per connection, the same for both systems. */
 const WRITERS_PER_CONNECTION = 16;
 /**
- * A KILL carries no payload but ids. One of 255 bytes is the longest that agents take: tasks with longer ones are refused, and to
- * kill them writes nothing.
+ * A KILL has no payload except ids. Task ids are limited to 255 bytes: a task with a longer id is rejected, and killing
+ * it would write nothing.
  */
 const LONG_ID_PREFIX = "x".repeat(246);
 
@@ -31,7 +31,7 @@ export interface WritesOptions {
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
-  /** Runs `etcdctl check perf` in each round: a minute each. */
+  /** Also runs `etcdctl check perf`, which takes a minute per round. */
   readonly withCheckPerf: boolean;
   progress(text: string): void;
 }
@@ -46,11 +46,11 @@ export interface WritesRow {
 export interface Writes {
   readonly etcdVersion: string;
   readonly rows: readonly WritesRow[];
-  /** Of each round. */
+  /** One result per round. */
   readonly checkPerf: readonly CheckPerf[];
 }
 
-/** One measurement: a peer, a way, a number of writers. */
+/** One measurement of a system and protocol at a concurrency level. */
 interface Measured {
   readonly way: Way;
   readonly writers: number;
@@ -107,7 +107,7 @@ async function etcdLevels(etcd: EtcdCluster, options: WritesOptions): Promise<re
   return measured;
 }
 
-/** Each writer has a key of its own, as each task has a status of its own. */
+/** Each writer has its own key, as each task has its own status. */
 function puts(connections: readonly PutConnection[], writers: number, tally: Tally): Running {
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const requests = Array.from({ length: writers }, (_, i) =>

@@ -1,4 +1,4 @@
-// Allocation cycles that have work: a framework declines all that it is offered, and is offered it again at the next interval.
+// Gives every allocation cycle work to do: a framework declines all offers and gets them again in the next cycle.
 import { Framework } from "../../src/frameworks/sdk/index.ts";
 
 export async function startDeclining(api: string): Promise<Framework> {
@@ -8,7 +8,7 @@ export async function startDeclining(api: string): Promise<Framework> {
   return framework;
 }
 
-/** @returns by which to ask later what the cycles have taken since */
+/** @returns a function that reports the number and mean duration of the cycles since this call */
 export async function watchCycles(api: string): Promise<() => Promise<string>> {
   const before = await cyclesOf(api);
   return async () => {

@@ -1,8 +1,9 @@
-// What a commit takes while others read the whole cluster, and what their answers take: the same statuses in turn without readers
-// and with them, on a cluster of many agents that run nothing. docs/reference/performance.md says what the figures mean.
-// Usage: npm run bench:readers -- [--agents N] [--tasks N for each agent] [--readers N] [--seconds N] [--rounds N]
-//   [--every MS: each asks so often, not without pause] [--gzip] [--followers: the other masters are asked]
-//   [--idle: no statuses meanwhile] [--offers: a framework declines all agents every second] [--profile FOLDER: the masters' CPU profiles]
+// Measures commit latency while clients read the whole cluster state, and the latency of those reads. The same status
+// workload runs with and without readers on a large cluster of fake agents. See docs/reference/performance.md.
+// Usage: npm run bench:readers -- [--agents N] [--tasks N per agent] [--readers N] [--seconds N] [--rounds N]
+//   [--every MS: interval between a reader's requests] [--gzip] [--followers: read from the followers]
+//   [--idle: no status updates] [--offers: a framework declines all offers every second]
+//   [--profile DIR: save the masters' CPU profiles]
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { cp } from "node:fs/promises";
@@ -32,7 +33,7 @@ const { values } = parseArgs({
   },
 });
 
-/** What is read, and in which form. */
+/** The requests and their encodings. */
 const READS = ["/state", "GET_STATE json", "GET_STATE protobuf"];
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
@@ -46,11 +47,11 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   const declining = values.offers ? await startDeclining(cluster.leader.api) : null;
   const before = await termOf(cluster);
   for (let i = 0; i < Number(values.rounds); i++) {
-    console.log(`${await measured(cluster, stage, "nobody reads")}; ${await memoryOf(cluster)}`);
+    console.log(`${await measured(cluster, stage, "no readers")}; ${await memoryOf(cluster)}`);
     for (const read of READS) console.log(await withReaders(cluster, stage, read));
   }
   const after = await termOf(cluster);
-  console.log(before === after ? "the leader has stayed" : `${after - before} elections`);
+  console.log(before === after ? "no leader change" : `${after - before} elections`);
   await declining?.stop();
   stage.close();
 }
@@ -72,7 +73,7 @@ async function withReaders(cluster: BenchCluster, stage: Stage, read: string): P
   return `${meanwhile}; ${said}; ${await memoryOf(cluster)}`;
 }
 
-/** @param what goes on meanwhile */
+/** @param label describes the concurrent workload */
 async function measured(cluster: BenchCluster, stage: Stage, what: string): Promise<string> {
   const seconds = Number(values.seconds);
   const cycles = values.offers ? await watchCycles(cluster.leader.api) : null;

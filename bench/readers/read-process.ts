@@ -1,19 +1,19 @@
-// A process of its own that asks for the whole cluster and throws the answers away. It says when all of its readers have had a
-// first answer, and at the end how many answers there were after that, and how long they took.
-// Argument: what to do, as JSON (`Reading`).
+// A child process that reads the whole cluster state and discards the responses. It reports when every reader has had a
+// first response, and finally the number and latency of the later responses.
+// Argument: the options as JSON (`ReaderOptions`).
 import { Agent, type IncomingMessage, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { timesText } from "../pipeline/gauge.ts";
 
 export interface Reading {
-  /** `host:port` of masters; readers are spread over them. */
+  /** `host:port` of the masters over which the readers are spread. */
   readonly apis: readonly string[];
   /** `GET_STATE json`, `GET_STATE protobuf`, or a path. */
   readonly what: string;
-  /** Behind the path. */
+  /** Appended to the path. */
   readonly query: string;
   readonly readers: number;
-  /** From the beginning of one question to that of the next. Milliseconds; 0 for no pause. */
+  /** Interval between the starts of two requests; 0 for no pause. */
   readonly everyMs: number;
   readonly gzip: boolean;
 }
@@ -51,7 +51,7 @@ async function readOne(api: string): Promise<void> {
   times.push(performance.now() - askedAt);
 }
 
-/** Those who pause begin one after the other. */
+/** With an interval, the readers' start times are staggered. */
 async function readOn(reader: number): Promise<never> {
   const api = apis[reader % apis.length] ?? "";
   let next = performance.now() + (reader / readers) * everyMs;
@@ -65,7 +65,7 @@ async function readOn(reader: number): Promise<never> {
 process.on("message", () => {
   const seconds = (performance.now() - startedAt) / 1_000;
   const size = times.length === 0 ? 0 : bytes / times.length / 1e6;
-  const count = `${times.length} answers of ${size.toFixed(1)} MB in ${seconds.toFixed(0)} s`;
+  const count = `${times.length} responses of ${size.toFixed(1)} MB in ${seconds.toFixed(0)} s`;
   process.send?.(`${count}, ${timesText(times)}`, () => process.exit());
 });
 const all = Array.from({ length: readers }, (_, reader) => reader);

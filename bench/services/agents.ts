@@ -1,4 +1,4 @@
-// Agents that run nothing: whatever they are to run starts and runs at once, and ends when it is to.
+// Fake agents that run nothing. They report each task as running immediately, and as killed on request.
 import { randomUUID } from "node:crypto";
 import { packFrame, unpackToAgent } from "../../src/agents/frames.ts";
 import {
@@ -15,12 +15,12 @@ import type { Connection } from "../../src/kernel/ports.ts";
 const PORTS = { begin: 31_000, end: 32_000 };
 
 export interface FleetCounts {
-  /** Launches that agents were told of, and tasks of theirs that run. */
+  /** Number of launches that the agents received, and of running tasks. */
   launched: number;
   running: number;
 }
 
-/** Registers so many agents at the leader. */
+/** Registers the given number of agents with the leader. */
 export async function startFleet(api: string, agents: number, counts: FleetCounts): Promise<void> {
   await Promise.all(
     Array.from({ length: agents }, (_, i) => new IdleAgent(`bench-${i}`, counts).connect(api)),
@@ -32,7 +32,7 @@ class IdleAgent {
   readonly #counts: FleetCounts;
   #connection: Connection | undefined;
   #id = "";
-  /** Of each task the state that was told last. */
+  /** The last reported state of each task. */
   readonly #states = new Map<string, TaskState>();
   #reports: StatusReport[] = [];
 

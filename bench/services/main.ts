@@ -1,6 +1,6 @@
-// Services at scale: apps with ten instances each on agents that run nothing, from the request to all running; what the active
-// process uses, how long lists take, and what another one needs to take over. docs/reference/performance.md says what the figures mean.
-// Usage: npm run bench:services -- [--apps N] [--instances N for each app] [--agents N] [--profile FOLDER]
+// Benchmarks the services framework at scale on fake agents: deployment time, resource usage of the active process,
+// list latency and failover time. See docs/reference/performance.md.
+// Usage: npm run bench:services -- [--apps N] [--instances N per app] [--agents N] [--profile DIR]
 import { cp } from "node:fs/promises";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,7 +14,7 @@ const POLL_MS = 5;
 const PATIENCE_MS = 300_000;
 const LISTS = 5;
 const CORES = 2;
-/** In which the process has nothing to do. */
+/** Length of the idle period. */
 const REST_MS = 5_000;
 
 const { values } = parseArgs({
@@ -28,7 +28,7 @@ const { values } = parseArgs({
 
 const processes: ServicesProcess[] = [];
 
-/** Also of a run that has failed. */
+/** Also runs after a failure. */
 async function end(cluster: BenchCluster): Promise<void> {
   for (const each of processes) await each.end("SIGKILL");
   if (values.profile === undefined) return;
@@ -47,7 +47,7 @@ async function measure({ leader, followers }: BenchCluster): Promise<void> {
   const wanted = Number(values.apps) * Number(values.instances);
   say(`${values.apps} apps, ${wanted} instances, ${values.agents} agents; load average ${loads()}`);
 
-  /** Seconds: of the masters, the services and this process, which is the agents. */
+  /** Total CPU seconds of the masters, the services process and this process, which hosts the agents. */
   const cpuOfAll = async (): Promise<number> => {
     const masterTimes = await Promise.all([leader, ...followers].map(cpuMicros));
     const { user, system } = process.cpuUsage();
@@ -58,16 +58,16 @@ async function measure({ leader, followers }: BenchCluster): Promise<void> {
   const [leaderBefore, allBefore] = [await cpuMicros(leader), await cpuOfAll()];
   const startedAt = performance.now();
   await active.call("PUT", "/v2/groups/bench", { apps: apps() });
-  say(`answered after ${since(startedAt)}`);
-  await until("all to run", () => counts.running === wanted);
+  say(`response after ${since(startedAt)}`);
+  await until("all instances to run", () => counts.running === wanted);
   const seconds = (performance.now() - startedAt) / 1_000;
-  say(`all running after ${since(startedAt)}: ${(wanted / seconds).toFixed(0)} a second`);
+  say(`all running after ${since(startedAt)}: ${(wanted / seconds).toFixed(0)} per second`);
   const busyS = (await cpuOfAll()) - allBefore;
   say(
-    `${((wanted * CORES) / busyS).toFixed(0)} a second by the CPU time of all on ${CORES} cores, agents too`,
+    `${((wanted * CORES) / busyS).toFixed(0)} per second by total CPU time on ${CORES} cores, including the agents`,
   );
-  await until("the deployment to end", async () => (await active.call("GET", "/v2/deployments")) === "[]");
-  say(`deployment over after ${since(startedAt)}`);
+  await until("the deployment to finish", async () => (await active.call("GET", "/v2/deployments")) === "[]");
+  say(`deployment finished after ${since(startedAt)}`);
   const after = await active.used();
   const leaderS = ((await cpuMicros(leader)) - leaderBefore) / 1e6;
   say(
@@ -79,12 +79,12 @@ async function measure({ leader, followers }: BenchCluster): Promise<void> {
   const rested = await active.used();
   await sleep(REST_MS);
   const { cpuMs } = await active.used();
-  say(`at rest ${(((cpuMs - rested.cpuMs) / REST_MS) * 100).toFixed(1)} % of a core`);
+  say(`idle: ${(((cpuMs - rested.cpuMs) / REST_MS) * 100).toFixed(1)} % of a core`);
   for (const path of ["/v2/apps", "/v2/apps?embed=apps.tasks", "/v2/tasks"]) say(await listed(active, path));
   await takeOver(active, { masters, port: port + 1, ...profile }, counts);
 }
 
-/** Another process waits, and the active one is killed. */
+/** Starts a standby process and kills the active one. */
 async function takeOver(
   active: ServicesProcess,
   options: ConstructorParameters<typeof ServicesProcess>[0],
@@ -93,19 +93,19 @@ async function takeOver(
   const next = start(options);
   await next.ready();
   const { launched } = counts;
-  // A profile is written only by a process that ends in good order.
+  // A process writes its profile only on a graceful shutdown.
   await active.end(values.profile === undefined ? "SIGKILL" : "SIGTERM");
   const startedAt = performance.now();
-  await until("another to be active", () =>
+  await until("the standby to become active", () =>
     next.call("PUT", "/v2/apps/bench/app-0", { instances: Number(values.instances) + 1 }).then(
       () => true,
       () => false,
     ),
   );
-  say(`after its end another takes a change in ${since(startedAt)}`);
+  say(`failover: the standby accepted a change after ${since(startedAt)}`);
   await until("one more instance", () => counts.launched > launched);
   await sleep(REST_MS);
-  say(`launched since: ${counts.launched - launched}, of which wanted: 1`);
+  say(`launches since the failover: ${counts.launched - launched} (expected 1)`);
   await next.end("SIGTERM");
 }
 
@@ -140,7 +140,7 @@ async function listed(active: ServicesProcess, path: string): Promise<string> {
 async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`waited ${PATIENCE_MS} ms for ${what}`);
+    if (performance.now() > deadline) throw new Error(`timed out after ${PATIENCE_MS} ms waiting for ${what}`);
     await sleep(POLL_MS);
   }
 }

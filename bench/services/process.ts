@@ -1,4 +1,4 @@
-// One process of the services, watched for what it uses.
+// Runs one services process and measures its resource usage.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ const POLL_MS = 10;
 export interface ServicesOptions {
   readonly masters: readonly string[];
   readonly port: number;
-  /** A CPU profile is written there when it ends. */
+  /** Directory to which a CPU profile is written on exit. */
   readonly profiles?: string;
 }
 
@@ -41,7 +41,7 @@ export class ServicesProcess {
     return text;
   }
 
-  /** Until it answers, itself or by another that is active. */
+  /** Waits until the process responds, directly or by proxying to the active one. */
   async ready(): Promise<void> {
     for (;;) {
       const answer = await fetch(`${this.api}/v2/info`).catch(() => undefined);
@@ -51,7 +51,7 @@ export class ServicesProcess {
     }
   }
 
-  /** CPU time since it began, milliseconds, and resident memory, MB. */
+  /** Returns the total CPU time and the resident memory. */
   async used(): Promise<{ readonly cpuMs: number; readonly memoryMb: number }> {
     const [micros, memoryMb] = await Promise.all([cpuMicros(this), megabytesOf(this)]);
     return { cpuMs: micros / 1_000, memoryMb };

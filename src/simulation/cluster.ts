@@ -67,7 +67,7 @@ export class SimulatedCluster implements Cluster {
   #connectionOf(name: string): SimulatedConnection {
     const { masterAddresses: masters, processes } = this.#world;
     const { outside } = processes.get(name) ?? this.#world.startProcess(name);
-    return { masters, outside };
+    return { masters, platform: outside, outside };
   }
 
   async start(

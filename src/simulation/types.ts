@@ -140,6 +140,8 @@ export interface SimulatedConnection {
   /** `host:port` of each master. */
   readonly masters: readonly string[];
   /** The simulated clock, random source, transport and files that the SDK uses instead of the real ones. */
+  readonly platform: Outside;
+  /** @deprecated Use `platform`. */
   readonly outside: Outside;
 }
 

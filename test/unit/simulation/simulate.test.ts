@@ -294,3 +294,11 @@ test("still exports the deprecated type names", () => {
   expectTypeOf<Api.ShownOffer>().toEqualTypeOf<Api.OfferView>();
   expectTypeOf<Api.ShownContainer>().toEqualTypeOf<Api.ContainerView>();
 });
+
+test("a connection still has the deprecated outside field", async () => {
+  await simulate({ seed: 19, agents: 0 }, (cluster) => {
+    const { platform, outside } = cluster.connection();
+    expect(platform).toBeDefined();
+    expect(outside).toBe(platform);
+  });
+});
