@@ -1,5 +1,5 @@
-// The arrows of docs/internals/architecture.md. A folder may import itself, `kernel`, and what is listed here.
-const arrows = {
+// Module dependencies (see docs/internals/architecture.md). A module may import itself, `kernel`, and those listed here.
+const allowedImports = {
   kernel: [],
   access: [],
   log: [],
@@ -54,7 +54,7 @@ const arrows = {
     "simulation",
   ],
 };
-const all = Object.keys(arrows);
+const all = Object.keys(allowedImports);
 const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
   "frameworks/diagnosis",
@@ -66,21 +66,21 @@ const pure = [
 module.exports = {
   forbidden: [
     { name: "no-circular", severity: "error", from: {}, to: { circular: true } },
-    ...all.map((room) => {
-      const barred = all.filter(
-        (other) => other !== room && other !== "kernel" && !arrows[room].includes(other),
+    ...all.map((name) => {
+      const forbidden = all.filter(
+        (other) => other !== name && other !== "kernel" && !allowedImports[name].includes(other),
       );
       return {
-        name: `arrows-of-${room}`,
+        name: `dependencies-of-${name}`,
         severity: "error",
-        from: { path: `^src/${room}/` },
-        to: { path: `^src/(${barred.join("|")})/` },
+        from: { path: `^src/${name}/` },
+        to: { path: `^src/(${forbidden.join("|")})/` },
       };
     }),
     {
       name: "core-without-node",
       severity: "error",
-      comment: "The pure rooms take time, randomness, disk and network as ports.",
+      comment: "Pure modules receive time, randomness, disk and network as injected interfaces.",
       from: { path: [`^src/(${pure.join("|")})/`, "^src/frameworks/runtime/(core|outbox)\\.ts$"] },
       to: { dependencyTypes: ["core"] },
     },

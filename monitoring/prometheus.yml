@@ -1,4 +1,4 @@
-# A Prometheus for a Tepui cluster: put your machines in. The alerts and the dashboard go by the names of the two jobs.
+# Example Prometheus configuration. Replace the targets with your hosts. The alerts and the dashboard rely on the job names.
 global:
   scrape_interval: 15s
 
@@ -7,7 +7,7 @@ rule_files:
 
 scrape_configs:
   - job_name: tepui-masters
-    # For a closed cluster, here and below: the token that `tepui tokens create prometheus --role viewer` shows.
+    # For a secured cluster, add these lines to both jobs. Create the token with `tepui tokens create prometheus --role viewer`.
     # authorization: { credentials_file: /etc/prometheus/tepui-token }
     # scheme: https
     # tls_config: { ca_file: /etc/tepui/ca.crt }

@@ -56,10 +56,7 @@ export function writeLicenses(modules, dist) {
   const texts = [...packages].sort().map((dir) => {
     const { name, version, license } = JSON.parse(readFileSync(join(dir, "package.json"), "utf8"));
     const files = readdirSync(dir).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
-    return [
-      `${name} ${version} (${license})`,
-      ...files.map((file) => readFileSync(join(dir, file), "utf8")),
-    ];
+    return [`${name} ${version} (${license})`, ...files.map((file) => readFileSync(join(dir, file), "utf8"))];
   });
   writeFileSync(join(dist, "LICENCES.txt"), `${texts.flat().join("\n\n")}\n`);
 }

@@ -116,7 +116,8 @@ function fullName(definition: protobuf.ReflectionObject | null): string {
 function fieldType(field: protobuf.Field): string {
   if (field.resolvedType !== null) return typeName(field.resolvedType);
   if (field.type === "int64" && field.name === "nanoseconds") return "nanoseconds";
-  if (SCALAR_TYPES[field.type] === undefined) throw new Error(`${field.fullName} has the unsupported type ${field.type}`);
+  if (SCALAR_TYPES[field.type] === undefined)
+    throw new Error(`${field.fullName} has the unsupported type ${field.type}`);
   return field.type;
 }
 
@@ -215,7 +216,8 @@ function factsOf(field: protobuf.Field): readonly string[] {
 function main(): void {
   if (process.argv.includes("--check")) {
     const stale = staleFiles();
-    if (stale.length > 0) console.error(`generated files are out of date, run "npm run generate": ${stale.join(", ")}`);
+    if (stale.length > 0)
+      console.error(`generated files are out of date, run "npm run generate": ${stale.join(", ")}`);
     process.exitCode = stale.length === 0 ? 0 : 1;
     return;
   }

@@ -64,7 +64,8 @@ function behind({ masters, replayed }: Cluster, lastIndex: number): string | nul
     const status = master?.status();
     const isThere = status?.commitIndex === lastIndex && status.appliedIndex === lastIndex;
     if (!isThere) return `${name} is at ${status?.commitIndex ?? "nothing"}, not ${lastIndex}`;
-    if (master?.state().eventCount !== replayed.state.eventCount) return `${name} has a different event count`;
+    if (master?.state().eventCount !== replayed.state.eventCount)
+      return `${name} has a different event count`;
   }
   return null;
 }
@@ -83,7 +84,8 @@ function absentFramework({ frameworks, replayed }: Cluster): string | null {
   for (const { name, framework, store } of frameworks) {
     if (framework?.isSubscribed !== true) return `framework ${name} is not subscribed`;
     const known = [...replayed.state.frameworks.values()].find(({ id }) => id === store.id);
-    if (known?.connection.kind !== "connected") return `the master does not see framework ${name} as connected`;
+    if (known?.connection.kind !== "connected")
+      return `the master does not see framework ${name} as connected`;
   }
   return null;
 }

@@ -69,7 +69,8 @@ export function checkOwnReservations(state: ClusterState, own: OwnReservations):
     const facts = () => ({ ...reservation, millis });
     const isOnce = millis.length === 0 || millis.join() === String(MEGABYTE_MILLIS);
     check(isOnce, "a framework's reservation is duplicated or partial", facts);
-    if (isUndone) check(millis.length === 0, "resources that a framework unreserved are still reserved", facts);
+    if (isUndone)
+      check(millis.length === 0, "resources that a framework unreserved are still reserved", facts);
     else if (isReserved && !undoAsked)
       check(millis.length === 1, "a framework's reservation was lost", facts);
   }

@@ -239,11 +239,7 @@ export class World {
     const core = drawCore(this.#faultParts.random, this);
     healCore(this.#faultParts, core);
     const watch = new CoreWatch(core);
-    await this.#until(
-      () => watch.whyNotRight(),
-      coreTicks(this.options),
-      "the healed core did not converge",
-    );
+    await this.#until(() => watch.whyNotRight(), coreTicks(this.options), "the healed core did not converge");
   }
 
   /** Heals everything and checks that no framework is starved while the workload continues. */
@@ -304,7 +300,8 @@ export class World {
   #checkEnd(): void {
     for (const { name, master } of this.masters) {
       const same = master !== null && this.replayed.compare(name, master);
-      if (!same) throw new CheckFailure("same-state", "a member does not match the log after convergence", { name });
+      if (!same)
+        throw new CheckFailure("same-state", "a member does not match the log after convergence", { name });
     }
     checkState(this.replayed.state);
     checkNoneLost(this.ledger, strandedTasks(this));

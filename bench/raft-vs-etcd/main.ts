@@ -61,7 +61,8 @@ async function main(): Promise<void> {
 async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
   const wanted = values.only.split(",");
   const unknown = wanted.find((each) => !PARTS.some((part) => part === each));
-  if (unknown !== undefined) throw new Error(`unknown part '${unknown}'; expected one of: ${PARTS.join(", ")}`);
+  if (unknown !== undefined)
+    throw new Error(`unknown part '${unknown}'; expected one of: ${PARTS.join(", ")}`);
   const rounds = Number(values.rounds);
   const timing = { rounds, seconds: Number(values.seconds), warmUpSeconds: WARM_UP_SECONDS };
   const before = await machine();

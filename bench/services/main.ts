@@ -140,7 +140,8 @@ async function listed(active: ServicesProcess, path: string): Promise<string> {
 async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`timed out after ${PATIENCE_MS} ms waiting for ${what}`);
+    if (performance.now() > deadline)
+      throw new Error(`timed out after ${PATIENCE_MS} ms waiting for ${what}`);
     await sleep(POLL_MS);
   }
 }

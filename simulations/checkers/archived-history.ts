@@ -62,16 +62,12 @@ export async function checkHistory(parts: HistoryParts): Promise<void> {
   for (const entry of told.entries.values()) checkEntry(parts, entry);
   if (hasFailed) return;
   const { first, last, wasReset, entries } = told;
-  check(
-    entries.size === 0 || entries.size === last - first + 1,
-    "the history has a gap",
-    () => ({
-      self,
-      first,
-      last,
-      entries: entries.size,
-    }),
-  );
+  check(entries.size === 0 || entries.size === last - first + 1, "the history has a gap", () => ({
+    self,
+    first,
+    last,
+    entries: entries.size,
+  }));
   if (archive === null || archive.bytesMax < BYTES_ENOUGH || archive.ageMsMax < AGE_MS_ENOUGH) return;
   check(wasReset || first === 1, "the archive is missing the first entries", () => ({ self, first, last }));
 }

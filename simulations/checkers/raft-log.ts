@@ -96,13 +96,17 @@ export class RaftLog {
       else {
         const isUnknown = termBefore === null || known.termBefore === null;
         const same = (isUnknown || known.termBefore === termBefore) && sameBytes(known.payload, payload);
-        checkMatching(same, "entries with the same index and term differ in payload or preceding term", () => ({
-          member,
-          index,
-          term,
-          termBefore,
-          knownTermBefore: known.termBefore,
-        }));
+        checkMatching(
+          same,
+          "entries with the same index and term differ in payload or preceding term",
+          () => ({
+            member,
+            index,
+            term,
+            termBefore,
+            knownTermBefore: known.termBefore,
+          }),
+        );
       }
       termBefore = term;
     }
@@ -128,16 +132,12 @@ export class RaftLog {
       const entry = this.#sizes.get(self)?.get(index);
       if (entry?.term === term) bytes += entry.bytes;
     }
-    checkBound(
-      bytes <= this.#uncommittedBytesMax,
-      "a leader exceeds the limit on uncommitted bytes",
-      () => ({
-        self,
-        term,
-        bytes,
-        most: this.#uncommittedBytesMax,
-      }),
-    );
+    checkBound(bytes <= this.#uncommittedBytesMax, "a leader exceeds the limit on uncommitted bytes", () => ({
+      self,
+      term,
+      bytes,
+      most: this.#uncommittedBytesMax,
+    }));
   }
 
   /**

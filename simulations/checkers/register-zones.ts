@@ -68,7 +68,8 @@ function addWrite(
 function addRead(groups: Map<number | null, Group>, { callAt, answer }: RegisterOperation): string | null {
   if (answer === null) return null;
   const group = groups.get(answer.output);
-  if (group === undefined) return "a read returned a value that was never written or whose write was rejected";
+  if (group === undefined)
+    return "a read returned a value that was never written or whose write was rejected";
   if (answer.returnAt < group.callAt) return "a value is read before it is written";
   group.isRead = true;
   group.firstReturn = Math.min(group.firstReturn, answer.returnAt);

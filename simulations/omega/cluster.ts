@@ -71,7 +71,9 @@ export class VirtualCluster {
       newClusterId: asId("omega"),
       settings: SETTINGS,
     });
-    assert(decision.kind === "accepted", "a command of the experiment was rejected", { command: command.kind });
+    assert(decision.kind === "accepted", "a command of the experiment was rejected", {
+      command: command.kind,
+    });
     const told: (() => void)[] = [];
     for (const event of decision.events) {
       evolve(this.#state, event, now);

@@ -18,16 +18,7 @@ const ARMS = [
 
 function main(): void {
   const curves: Curve[] = [];
-  print(
-    "offers",
-    "service decision",
-    "batch wait",
-    "p90",
-    "abandoned",
-    "unplaced",
-    "service placed",
-    "lost",
-  );
+  print("offers", "service decision", "batch wait", "p90", "abandoned", "unplaced", "service placed", "lost");
   for (const { name, colour, optimisticAfterMs } of ARMS) {
     const points = DECISIONS_MS.map((decisionMs) => sweepPoint(name, decisionMs, optimisticAfterMs));
     curves.push({ name, colour, points });

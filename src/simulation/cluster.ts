@@ -8,16 +8,16 @@ import { committedEvents } from "./log-of-master.ts";
 import { agentsIn, frameworksIn, matching, offersIn, shownContainer, tasksIn, wholeState } from "./shown.ts";
 import { msOf, spanText } from "./spans.ts";
 import type {
-  Cluster,
-  Fault,
-  RunOptions,
   AgentView,
+  Cluster,
   ContainerView,
+  Duration,
+  Fault,
   FrameworkView,
   OfferView,
-  TaskView,
+  RunOptions,
   SimulatedConnection,
-  Duration,
+  TaskView,
   UntilOptions,
 } from "./types.ts";
 import type { ClusterWorld } from "./world.ts";
@@ -99,7 +99,8 @@ export class SimulatedCluster implements Cluster {
     const withinMs = msOf(within, '"within"');
     this.#plan(faults, withinMs);
     for (let leftMs = withinMs; !condition(); leftMs -= LOOK_MS) {
-      if (leftMs <= 0) throw new Error(`the condition was not met within ${spanText(withinMs)}: ${condition}`);
+      if (leftMs <= 0)
+        throw new Error(`the condition was not met within ${spanText(withinMs)}: ${condition}`);
       await this.#wait(LOOK_MS);
     }
   }

@@ -1,5 +1,15 @@
 // Type names from earlier releases of `tepui/simulation`.
-import type { Duration, AgentSpec, TaskBehavior, FaultSpec, TaskView, AgentView, FrameworkView, OfferView, ContainerView } from "./types.ts";
+import type {
+  AgentSpec,
+  AgentView,
+  ContainerView,
+  Duration,
+  FaultSpec,
+  FrameworkView,
+  OfferView,
+  TaskBehavior,
+  TaskView,
+} from "./types.ts";
 
 /** @deprecated Use `Duration`. */
 export type Span = Duration;

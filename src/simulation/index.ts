@@ -1,26 +1,36 @@
 // `tepui/simulation`: test a scheduler against a simulated cluster.
 import { setUpGlobals } from "./process/virtual-globals.ts";
 
-export type { Span, AgentShape, TaskConduct, FaultAt, ShownTask, ShownAgent, ShownFramework, ShownOffer, ShownContainer } from "./deprecated.ts";
+export type {
+  AgentShape,
+  FaultAt,
+  ShownAgent,
+  ShownContainer,
+  ShownFramework,
+  ShownOffer,
+  ShownTask,
+  Span,
+  TaskConduct,
+} from "./deprecated.ts";
 export { simulate } from "./simulate.ts";
 export type {
   AgentSpec,
-  Cluster,
-  Fault,
-  FaultSpec,
-  FaultName,
-  RunOptions,
   AgentView,
+  Cluster,
   ContainerView,
+  Duration,
+  Fault,
+  FaultName,
+  FaultSpec,
   FrameworkView,
   OfferView,
-  TaskView,
+  RunOptions,
   SimulatedConnection,
   SimulationOptions,
   SimulationReport,
-  Duration,
   StartingTask,
   TaskBehavior,
+  TaskView,
   UntilOptions,
 } from "./types.ts";
 

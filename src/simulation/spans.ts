@@ -6,7 +6,9 @@ import type { Duration } from "./types.ts";
 export function msOf(span: Duration, what: string): number {
   const ms = typeof span === "number" ? span : spanOf(span.trim());
   if (ms === null || !(ms >= 0) || !Number.isFinite(ms))
-    throw new Error(`${what} is not a valid duration: "${span}"; use "10 minutes", "1m 30s" or a number of milliseconds`);
+    throw new Error(
+      `${what} is not a valid duration: "${span}"; use "10 minutes", "1m 30s" or a number of milliseconds`,
+    );
   return ms;
 }
 

@@ -3,10 +3,10 @@
 import type { Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../kernel/random.ts";
 import type { Machine } from "../machines/machine.ts";
-import type { FaultKind } from "./names.ts";
 import type { Life } from "../virtual/event-loop.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
+import type { FaultKind } from "./names.ts";
 import type { PlannedFault } from "./plan.ts";
 
 export interface FaultyCluster {

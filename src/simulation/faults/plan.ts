@@ -2,7 +2,7 @@
 import type { Random } from "../../kernel/ports.ts";
 import { between, seededRandom } from "../../kernel/random.ts";
 import { msOf, spanText } from "../spans.ts";
-import type { Fault, FaultSpec, FaultName } from "../types.ts";
+import type { Fault, FaultName, FaultSpec } from "../types.ts";
 import { type FaultKind, toFaultKind, toFaultName } from "./names.ts";
 
 export interface PlannedFault {
@@ -48,7 +48,11 @@ export function planFaults(faults: readonly Fault[], runMs: number, seed: string
   return planned.sort((a, b) => a.atMs - b.atMs);
 }
 
-function planOne(given: FaultSpec & { readonly fault: FaultKind }, runMs: number, random: Random): readonly PlannedFault[] {
+function planOne(
+  given: FaultSpec & { readonly fault: FaultKind },
+  runMs: number,
+  random: Random,
+): readonly PlannedFault[] {
   const { fault: name, at, on = "" } = given;
   const stretches = at === undefined ? Math.max(1, Math.floor((runMs * FAULTY_PART) / STRETCH_MS)) : 1;
   const count = between(random, 1, stretches);

@@ -253,15 +253,12 @@ test.each([
   ["agent lost", 0, "there is no machine for this fault"],
   [{ fault: "agent lost", on: "a1 a9" }, 1, 'there is no machine "a9" for this fault'],
   [{ fault: "message lost", on: "a9" }, 1, 'there is no machine "a9" for this fault'],
-] as const)(
-  "rejects a fault whose target does not exist: %j, %i agents",
-  async (fault, agents, message) => {
-    const run = simulate({ seed: 2, agents, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
-      cluster.run("10 s", { faults: [fault] }),
-    );
-    await expect(run).rejects.toThrow(message);
-  },
-);
+] as const)("rejects a fault whose target does not exist: %j, %i agents", async (fault, agents, message) => {
+  const run = simulate({ seed: 2, agents, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
+    cluster.run("10 s", { faults: [fault] }),
+  );
+  await expect(run).rejects.toThrow(message);
+});
 
 test.each(["logDir", "logFolder"])("writes the log of a failed run to %s", async (option) => {
   const target = join(LOG_FOLDER, option);
@@ -280,7 +277,8 @@ test.each([
   const run = (fault: FaultName) =>
     simulate({ seed: 18, agents: 1 }, (cluster) => cluster.run("10 s", { faults: [fault] }));
   expect(await run(deprecated)).toEqual(await run(current));
-  for (const fault of [deprecated, current]) expect(faultOfWords(`${fault} on a1`)).toEqual({ fault, on: "a1" });
+  for (const fault of [deprecated, current])
+    expect(faultOfWords(`${fault} on a1`)).toEqual({ fault, on: "a1" });
 });
 
 test("still exports the deprecated type names", () => {

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import javax.net.ssl.SSLSocketFactory;
 
-/** How masters and agents are spoken to: whether by TLS, and as whom. */
+/** The TLS configuration and credentials used for masters and agents. */
 public final class Access {
-  /** Of HTTP; null for nobody. */
+  /** The Authorization header; null for unauthenticated requests. */
   final String authorization;
   /** Null for plain HTTP. */
   final SSLSocketFactory tls;
@@ -17,18 +17,19 @@ public final class Access {
   }
 
   /**
-   * What the framework was given wins over <code>TEPUI_TOKEN</code>, and that over <code>TEPUI_PRINCIPAL</code> with
-   * <code>TEPUI_SECRET</code>. TLS is spoken where <code>TEPUI_CA</code> names the cluster's authority.
+   * The framework's credential takes precedence over <code>TEPUI_TOKEN</code>, which takes precedence over
+   * <code>TEPUI_PRINCIPAL</code> and <code>TEPUI_SECRET</code>. TLS is used if <code>TEPUI_CA</code> is set or an address starts
+   * with https.
    *
-   * @param principal null if the framework was given none
-   * @param secret a token if there is no principal
-   * @throws IllegalArgumentException that says which certificate or key cannot be used
+   * @param principal null if the framework has no credential
+   * @param secret the principal's secret
+   * @throws IllegalArgumentException if a certificate or key is unusable
    */
   public static Access toMasters(Masters masters, String principal, String secret) {
     return new Access(authorization(principal, secret), Certificates.fromSettings(masters.isHttps));
   }
 
-  /** Executors speak plain HTTP with the agent on their machine, which has given them a token. */
+  /** Executors use plain HTTP to their local agent, with the token that the agent issued. */
   public static Access toAgent(String token) {
     return new Access(token == null || token.isEmpty() ? null : "Bearer " + token, null);
   }

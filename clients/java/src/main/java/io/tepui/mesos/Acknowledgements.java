@@ -7,14 +7,14 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends acknowledgements, several at once: each lasts until its commit, and they are about different tasks. One that does not arrive
- * is no loss, for the agent then reports again.
+ * Sends acknowledgements concurrently, because each waits for a commit and they concern different tasks. A lost acknowledgement is
+ * harmless: the agent retries the update.
  */
 final class Acknowledgements {
   private final Access access;
   private final String path;
   private final ThreadPoolExecutor threads;
-  /** With connections that are open, the last used one first. */
+  /** Idle senders with open connections, most recently used first. */
   private final ConcurrentLinkedDeque<Sender> idle = new ConcurrentLinkedDeque<>();
   private volatile boolean isRemoving;
 
@@ -28,7 +28,7 @@ final class Acknowledgements {
     threads.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Returns at once. */
+  /** Does not block. */
   void send(byte[] call, Subscription.Stream stream) {
     threads.execute(() -> {
       Sender last = idle.pollFirst();
@@ -36,20 +36,20 @@ final class Acknowledgements {
       try {
         sender.send(call, stream);
       } catch (Sender.Refused refused) {
-        if (!isRemoving) Notices.say("ACKNOWLEDGE was not taken: " + refused.getMessage());
+        if (!isRemoving) Notices.say("ACKNOWLEDGE was rejected: " + refused.getMessage());
       } catch (IOException error) {
-        // The agent reports again.
+        // The agent will retry the update.
       }
       idle.addFirst(sender);
     });
   }
 
-  /** The framework is about to be removed: from now on it is no news that the master does not know it. */
+  /** Suppresses rejection messages, which are expected once the framework is being removed. */
   void expectRemoval() {
     isRemoving = true;
   }
 
-  /** Those that wait are still sent. */
+  /** Shuts down after sending the queued acknowledgements. */
   void end() {
     threads.execute(() -> {
       for (Sender each = idle.pollFirst(); each != null; each = idle.pollFirst()) each.close();

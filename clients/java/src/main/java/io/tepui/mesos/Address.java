@@ -2,7 +2,7 @@ package io.tepui.mesos;
 
 import java.util.Objects;
 
-/** Where a master or an agent listens. */
+/** The host and port of a master or agent. */
 final class Address {
   final String host;
   final int port;
@@ -13,9 +13,9 @@ final class Address {
   }
 
   /**
-   * Reads <code>host</code>, <code>host:port</code>, <code>::1</code> and <code>[::1]:port</code>.
+   * Parses <code>host</code>, <code>host:port</code>, <code>::1</code> or <code>[::1]:port</code>.
    *
-   * @throws IllegalArgumentException that says what is wrong with it
+   * @throws IllegalArgumentException if the address is invalid
    */
   static Address read(String text, int defaultPort) {
     String host = text.trim();
@@ -29,7 +29,7 @@ final class Address {
     }
     if (hasBrackets && host.endsWith("]")) host = host.substring(1, host.length() - 1);
     if (host.isEmpty() || !host.matches("[\\w.:%-]+")) {
-      throw new IllegalArgumentException("\"" + text + "\" is no address: give host:port");
+      throw new IllegalArgumentException("\"" + text + "\" is not a valid address: expected host:port");
     }
     return new Address(host, port.isEmpty() ? defaultPort : readPort(port, text));
   }
@@ -37,7 +37,7 @@ final class Address {
   private static int readPort(String port, String text) {
     int number = port.matches("[0-9]{1,5}") ? Integer.parseInt(port) : 0;
     if (number < 1 || number > 65535) {
-      throw new IllegalArgumentException("\"" + text + "\": the port has to be a number from 1 to 65535");
+      throw new IllegalArgumentException("\"" + text + "\": the port must be a number from 1 to 65535");
     }
     return number;
   }

@@ -6,7 +6,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Calls the framework's or executor's own code: in order, one call at a time, on one thread. */
+/** Runs the scheduler's or executor's callbacks in order, on a single thread. */
 final class Callbacks {
   private final ThreadPoolExecutor thread;
   private final Semaphore room = new Semaphore(Limits.EVENTS_WAITING);
@@ -19,7 +19,7 @@ final class Callbacks {
     thread.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Threads that keep no program from its end, as those of the native library did not. */
+  /** Creates daemon threads, which, like the native library's threads, do not keep the JVM alive. */
   static ThreadFactory daemons(String name) {
     return (work) -> {
       Thread thread = new Thread(work, name);
@@ -28,12 +28,12 @@ final class Callbacks {
     };
   }
 
-  /** Not once the driver was stopped or aborted. */
+  /** Queues a callback. It is skipped if the driver has been stopped or aborted. */
   void add(Runnable callback) {
     thread.execute(() -> runWhileWanted(callback));
   }
 
-  /** The same; waits while many others have not been taken. */
+  /** Like {@link #add}, but blocks while the queue is full. */
   void addFromStream(Runnable callback) {
     room.acquireUninterruptibly();
     thread.execute(() -> {
@@ -42,18 +42,18 @@ final class Callbacks {
     });
   }
 
-  /** From now on nothing is called any more, though the driver has not ended yet. */
+  /** Skips all further callbacks, although the driver is still running. */
   void mute() {
     isMute = true;
   }
 
-  /** In any case, and nothing after it. */
+  /** Queues a final callback that runs even if the driver has ended. */
   void addLast(Runnable callback) {
     thread.execute(() -> run(callback));
     thread.shutdown();
   }
 
-  /** What is not taken by now never will be. */
+  /** Accepts no further callbacks. */
   void end() {
     thread.shutdown();
   }
@@ -62,12 +62,12 @@ final class Callbacks {
     if (!isMute && lifecycle.isRunning()) run(callback);
   }
 
-  /** What the framework's code throws aborts the driver. */
+  /** An exception from the callback aborts the driver. */
   private void run(Runnable callback) {
     try {
       callback.run();
     } catch (RuntimeException | Error error) {
-      Notices.say("a callback threw an exception, so that the driver is aborted:");
+      Notices.say("a callback threw an exception; aborting the driver:");
       error.printStackTrace();
       lifecycle.abort();
     }

@@ -8,23 +8,23 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The calls of a framework or executor in their order, sent by a thread of their own, so that whoever makes one does not wait. While
- * there is no stream they wait for the next one, until they are given up.
+ * Sends a framework's or executor's calls in order on a background thread, so that driver methods do not block. Without a
+ * subscription, calls are queued until there is a new one or they are abandoned.
  */
 final class Calls implements Runnable {
-  /** What becomes of a call that its caller has to hear about. */
+  /** Receives the failure of a call. */
   interface Outcome {
-    /** It was not taken, or given up before it was sent. */
+    /** The call was rejected, or abandoned before it was sent. */
     void failed(String reason);
   }
 
   static final class Call {
     final Supplier<byte[]> body;
-    /** Whether it does no harm twice. One that does is not sent again if nobody knows whether it has arrived. */
+    /** Whether the call is idempotent. Other calls are not retried if their outcome is unknown. */
     final boolean isRepeatable;
     final Outcome outcome;
 
-    /** @param body made when it is sent */
+    /** @param body evaluated when the call is sent */
     Call(Supplier<byte[]> body, boolean isRepeatable, Outcome outcome) {
       this.body = body;
       this.isRepeatable = isRepeatable;
@@ -42,14 +42,14 @@ final class Calls implements Runnable {
     this.sender = sender;
   }
 
-  /** Sends what waits, and what comes. */
+  /** Starts sending queued and future calls on this stream. */
   synchronized void open(Subscription.Stream opened) {
     stream = opened;
     isGivenUp = false;
     notifyAll();
   }
 
-  /** Further calls wait. */
+  /** Queues further calls until there is a new stream. */
   synchronized void interrupt() {
     stream = null;
   }
@@ -58,7 +58,7 @@ final class Calls implements Runnable {
     return stream;
   }
 
-  /** Nobody is to wait any longer: what has not been sent fails, and so do further calls until there is a stream. */
+  /** Fails the queued calls, and all further calls until there is a new stream. */
   void giveUp(String reason) {
     List<Call> dropped;
     synchronized (this) {
@@ -78,14 +78,14 @@ final class Calls implements Runnable {
         return;
       }
     }
-    call.outcome.failed(isGivenUp ? "there is no master" : "too many calls wait already");
+    call.outcome.failed(isGivenUp ? "not connected to a master" : "too many calls are queued");
   }
 
-  /** Waits until all that was added has been sent, or given up. @param patienceMs at the longest */
-  synchronized void finish(long patienceMs) {
-    long deadline = Clock.nowMs() + patienceMs;
+  /** Waits until all queued calls have been sent or abandoned, or the timeout expires. */
+  synchronized void finish(long timeoutMs) {
+    long deadline = Clock.nowMs() + timeoutMs;
     try {
-      long left = patienceMs;
+      long left = timeoutMs;
       while (left > 0 && !isOver && !waiting.isEmpty()) {
         wait(left);
         left = deadline - Clock.nowMs();
@@ -105,10 +105,10 @@ final class Calls implements Runnable {
   public void run() {
     try {
       while (sendNext()) {
-        // Until the end.
+        // Until shutdown.
       }
     } catch (InterruptedException ended) {
-      // So it is asked to.
+      // An interrupt means shutdown.
     } finally {
       sender.close();
     }
@@ -132,7 +132,7 @@ final class Calls implements Runnable {
     notifyAll();
   }
 
-  /** @return whether that was all that can be done for it */
+  /** @return false if the call should be retried */
   private boolean send(Call call, Subscription.Stream to) {
     try {
       sender.send(call.body.get(), to);
@@ -141,7 +141,7 @@ final class Calls implements Runnable {
       call.outcome.failed(refused.getMessage());
       return true;
     } catch (IOException error) {
-      // With a new subscription a call that is still on its way is refused, so that what is asked afterwards is certain.
+      // Resubscribing invalidates the call if it is still in flight, so later reconciliation is reliable.
       synchronized (this) {
         if (stream == to) stream = null;
       }

@@ -22,14 +22,17 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/** TLS by the PEM files that <code>tepui</code> itself uses: <code>TEPUI_CA</code>, <code>TEPUI_CERT</code>, <code>TEPUI_KEY</code>. */
+/**
+ * Configures TLS from the PEM settings that <code>tepui</code> uses: <code>TEPUI_CA</code>, <code>TEPUI_CERT</code> and
+ * <code>TEPUI_KEY</code>.
+ */
 final class Certificates {
   private static final Pattern KEY = Pattern.compile("-----BEGIN ([A-Z ]*)PRIVATE KEY-----([^-]+)-----END");
   private static final char[] NO_PASSWORD = new char[0];
 
   private Certificates() {}
 
-  /** @return null for plain HTTP: nobody has named an authority, nor asked for HTTPS */
+  /** @return null for plain HTTP, if no CA is set and HTTPS was not requested */
   static SSLSocketFactory fromSettings(boolean isHttps) {
     String authority = Settings.text("TEPUI_CA");
     if (authority.isEmpty() && !isHttps) return null;
@@ -38,7 +41,7 @@ final class Certificates {
       context.init(ownCertificate(), authority.isEmpty() ? null : trust(authority).getTrustManagers(), null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException | IOException error) {
-      throw new IllegalArgumentException("TLS cannot be used: " + error.getMessage(), error);
+      throw new IllegalArgumentException("cannot configure TLS: " + error.getMessage(), error);
     }
   }
 
@@ -74,28 +77,28 @@ final class Certificates {
     byte[] text = pem(variable, given).getBytes(StandardCharsets.US_ASCII);
     Collection<? extends Certificate> found =
         CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(text));
-    if (found.isEmpty()) throw new GeneralSecurityException(variable + " holds no certificate in PEM");
+    if (found.isEmpty()) throw new GeneralSecurityException(variable + " contains no PEM certificate");
     return found;
   }
 
   private static PrivateKey privateKey(String pem) throws GeneralSecurityException {
     Matcher found = KEY.matcher(pem);
-    if (!found.find()) throw new GeneralSecurityException("TEPUI_KEY holds no private key in PEM");
+    if (!found.find()) throw new GeneralSecurityException("TEPUI_KEY contains no PEM private key");
     if (!found.group(1).isEmpty()) {
-      throw new GeneralSecurityException("TEPUI_KEY has to be in PKCS #8: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
+      throw new GeneralSecurityException("TEPUI_KEY must be in PKCS #8 format: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
     }
     PKCS8EncodedKeySpec bytes = new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(found.group(2)));
     for (String algorithm : new String[] {"EC", "RSA", "Ed25519"}) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(bytes);
       } catch (GeneralSecurityException ofAnotherKind) {
-        // The next one will know it.
+        // Try the next algorithm.
       }
     }
-    throw new GeneralSecurityException("TEPUI_KEY is of a kind that this Java does not know");
+    throw new GeneralSecurityException("this Java version does not support the key type of TEPUI_KEY");
   }
 
-  /** The settings hold PEM, or name a file with it. */
+  /** A setting is either PEM text or the path of a PEM file. */
   private static String pem(String variable, String given) throws IOException {
     if (given.contains("-----BEGIN ")) return given;
     try {

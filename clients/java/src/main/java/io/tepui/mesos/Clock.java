@@ -1,6 +1,6 @@
 package io.tepui.mesos;
 
-/** For waits: it never goes back, and tells no time of day. */
+/** A monotonic clock for timeouts. */
 final class Clock {
   private Clock() {}
 

@@ -14,8 +14,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * HTTP/1.1 to one master or agent, one request after the other. Java's own client is not used for it: that one may send a POST
- * twice by itself, and a stream that is being read cannot be closed in it.
+ * An HTTP/1.1 connection to one master or agent, without pipelining. Java's built-in client is unsuitable: it may retry a POST by
+ * itself, and it cannot close a stream that is being read.
  */
 final class Connection implements Closeable {
   final Address to;
@@ -23,10 +23,10 @@ final class Connection implements Closeable {
   private final InputStream in;
   private final OutputStream out;
   private final String authorization;
-  private Answer last;
+  private Response last;
   private long usedMs = Clock.nowMs();
 
-  /** @throws IOException also where the other end has no certificate for its address */
+  /** @throws IOException if connecting fails, or the server's certificate does not match its address */
   Connection(Address to, Access access, int connectMs) throws IOException {
     this.to = to;
     this.authorization = access.authorization;
@@ -53,20 +53,20 @@ final class Connection implements Closeable {
     return secured;
   }
 
-  Answer post(String path, Map<String, String> headers, byte[] body, int answerMs) throws IOException {
-    return request("POST", path, headers, body, answerMs);
+  Response post(String path, Map<String, String> headers, byte[] body, int timeoutMs) throws IOException {
+    return request("POST", path, headers, body, timeoutMs);
   }
 
-  /** Without a body. @see #request */
-  Answer get(String path, Map<String, String> headers, int answerMs) throws IOException {
-    return request("GET", path, headers, new byte[0], answerMs);
+  /** Sends a GET request. @see #request */
+  Response get(String path, Map<String, String> headers, int timeoutMs) throws IOException {
+    return request("GET", path, headers, new byte[0], timeoutMs);
   }
 
   /**
-   * @param answerMs how long to wait for the head of the answer, and for each further part of it
-   * @throws IOException after which nobody knows whether the request has arrived, and the connection is of no use
+   * @param timeoutMs timeout for the response headers and for each read of the body
+   * @throws IOException if the outcome is unknown; the connection is then unusable
    */
-  private Answer request(String method, String path, Map<String, String> headers, byte[] body, int answerMs)
+  private Response request(String method, String path, Map<String, String> headers, byte[] body, int timeoutMs)
       throws IOException {
     StringBuilder head = new StringBuilder(method + " " + path + " HTTP/1.1\r\nHost: " + to + "\r\n");
     if (authorization != null) head.append("Authorization: ").append(authorization).append("\r\n");
@@ -78,10 +78,10 @@ final class Connection implements Closeable {
     byte[] all = new byte[first.length + body.length];
     System.arraycopy(first, 0, all, 0, first.length);
     System.arraycopy(body, 0, all, first.length, body.length);
-    socket.setSoTimeout(answerMs);
+    socket.setSoTimeout(timeoutMs);
     out.write(all);
     out.flush();
-    last = Answer.read(in);
+    last = Response.read(in);
     usedMs = Clock.nowMs();
     return last;
   }
@@ -90,18 +90,18 @@ final class Connection implements Closeable {
     socket.setSoTimeout(silenceMs);
   }
 
-  /** Whether a further request may be sent on it: its other end may have closed it, without having said so yet. */
+  /** Whether the connection can be reused. The server may be about to close an idle one. */
   boolean isFresh() {
     return !socket.isClosed() && (last == null || last.isReadToEnd()) && Clock.nowMs() - usedMs < Limits.IDLE_CONNECTION_MS;
   }
 
-  /** Whoever reads from it gets an IOException at once. */
+  /** A blocked reader gets an IOException immediately. */
   @Override
   public void close() {
     try {
       socket.close();
     } catch (IOException error) {
-      // It is of no use in any case.
+      // The connection is discarded anyway.
     }
   }
 }

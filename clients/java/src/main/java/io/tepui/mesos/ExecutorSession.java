@@ -19,21 +19,21 @@ import org.apache.mesos.Protos.TaskStatus;
 import org.apache.mesos.executor.Protos.Call;
 import org.apache.mesos.executor.Protos.Event;
 
-/** An executor's life with its agent, through the agent's restarts: what was not acknowledged is reported again after each. */
+/** An executor's session with its agent. It survives agent restarts and resends unacknowledged updates after each. */
 public final class ExecutorSession extends Session {
   private final ExecutorDriver driver;
   private final Executor executor;
   private final FrameworkID frameworkId;
   private final ExecutorID executorId;
   private final SlaveID agentId;
-  /** Those of which no report was acknowledged. */
+  /** Tasks without any acknowledged update. */
   private final Map<TaskID, TaskInfo> tasks = new LinkedHashMap<>();
   private final Map<ByteString, Call.Update> reports = new LinkedHashMap<>();
-  // Only the thread that reads knows these.
+  // Accessed only by the event reader thread.
   private boolean isRegistered;
   private long lostSinceMs;
 
-  /** @throws IllegalStateException if the agent's variables are not there */
+  /** @throws IllegalStateException if the environment variables set by the agent are missing */
   public ExecutorSession(ExecutorDriver driver, Executor executor, Map<String, String> environment) {
     super("tepui-executor", Collections.singletonList(agentOf(environment)),
         Access.toAgent(environment.get("MESOS_EXECUTOR_AUTHENTICATION_TOKEN")), "/api/v1/executor", 0);
@@ -50,7 +50,7 @@ public final class ExecutorSession extends Session {
 
   private static String variable(Map<String, String> environment, String name) {
     String value = environment.get(name);
-    if (value == null) throw new IllegalStateException(name + " is not set: executors are started by agents");
+    if (value == null) throw new IllegalStateException(name + " is not set: an executor must be started by an agent");
     return value;
   }
 
@@ -62,7 +62,7 @@ public final class ExecutorSession extends Session {
     return lifecycle.stop();
   }
 
-  // What the executor says.
+  // Calls from the executor.
 
   public Status report(TaskStatus status) {
     ByteString id = newId();
@@ -92,10 +92,10 @@ public final class ExecutorSession extends Session {
 
   private Status send(Call.Builder builder, boolean isRepeatable) {
     Call call = builder.build();
-    return send(call::toByteArray, isRepeatable, (reason) -> Notices.say(call.getType() + " was not taken: " + reason));
+    return send(call::toByteArray, isRepeatable, (reason) -> Notices.say(call.getType() + " failed: " + reason));
   }
 
-  // What the agent says.
+  // Events from the agent.
 
   @Override
   public synchronized byte[] subscribe() {
@@ -131,7 +131,7 @@ public final class ExecutorSession extends Session {
         callbacks.addLast(() -> lifecycle.abort(() -> executor.error(driver, event.getError().getMessage())));
         break;
       default:
-        // HEARTBEAT says nothing, and pods are for executors that speak HTTP themselves.
+        // HEARTBEAT needs no action, and task groups require an executor that uses the HTTP API directly.
     }
   }
 
@@ -172,7 +172,7 @@ public final class ExecutorSession extends Session {
     callbacks.add(() -> executor.disconnected(driver));
   }
 
-  /** An agent that stays away has given up its tasks. */
+  /** Shuts the executor down if the agent stays unreachable for too long. */
   @Override
   public void searching() {
     if (lostSinceMs == 0 || Clock.nowMs() - lostSinceMs < Limits.AGENT_AWAY_MS) return;
@@ -180,10 +180,10 @@ public final class ExecutorSession extends Session {
     shutdown();
   }
 
-  /** The agent knows nothing of this executor: its tasks have been given up. */
+  /** The agent does not know this executor, so its tasks are lost. */
   @Override
   public void refused(String reason) {
-    Notices.say("the agent does not take this executor: " + reason);
+    Notices.say("the agent rejected this executor: " + reason);
     shutdown();
   }
 }

@@ -6,24 +6,24 @@ import org.apache.mesos.Protos.TaskState;
 import org.apache.mesos.Protos.TaskStatus;
 
 /**
- * Says on standard error why tasks fail, with the last lines of what they wrote to theirs. Some frameworks drop the reason (Spark
- * does), and then wait for ever or say that there are no resources.
+ * Prints the reason for a task failure to standard error, with the last lines of the task's stderr. Some frameworks, such as
+ * Spark, discard the reason and then hang or report a lack of resources.
  */
 final class FailedTasks {
-  private static final class Said {
+  private static final class Printed {
     final long atMs;
     int since;
 
-    Said(long atMs) {
+    Printed(long atMs) {
       this.atMs = atMs;
     }
   }
 
-  private final Map<String, Said> reasons = new LinkedHashMap<String, Said>() {
+  private final Map<String, Printed> reasons = new LinkedHashMap<String, Printed>() {
     private static final long serialVersionUID = 1;
 
     @Override
-    protected boolean removeEldestEntry(Map.Entry<String, Said> eldest) {
+    protected boolean removeEldestEntry(Map.Entry<String, Printed> eldest) {
       return size() > Limits.REASONS;
     }
   };
@@ -34,20 +34,20 @@ final class FailedTasks {
     this.errors = errors;
   }
 
-  /** The same reason again is only counted for a while. */
+  /** Repeats of a reason are counted instead of printed for a while. */
   void take(TaskStatus status, long nowMs) {
     TaskState state = status.getState();
     boolean isFailure = KnownTasks.hasEnded(state) && state != TaskState.TASK_FINISHED && state != TaskState.TASK_KILLED;
     if (!isFailure) return;
     String reason = state + (status.hasReason() ? " (" + status.getReason() + ")" : "") + ": " + status.getMessage();
-    Said before = reasons.get(reason);
+    Printed before = reasons.get(reason);
     if (before != null && nowMs - before.atMs < Limits.SAME_REASON_MS) {
       before.since++;
       return;
     }
     reasons.remove(reason);
-    reasons.put(reason, new Said(nowMs));
-    String more = before == null || before.since == 0 ? "" : "; so did " + before.since + " others before it";
+    reasons.put(reason, new Printed(nowMs));
+    String more = before == null || before.since == 0 ? "" : "; " + before.since + " earlier tasks failed for the same reason";
     Notices.say("task " + status.getTaskId().getValue() + " ended as " + reason + more);
     errors.show(status);
   }

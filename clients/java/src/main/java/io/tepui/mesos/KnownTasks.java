@@ -14,8 +14,8 @@ import org.apache.mesos.Protos.TaskStatus;
 import org.apache.mesos.scheduler.Protos.Call.Reconcile;
 
 /**
- * What the scheduler was told of its tasks. When a leader goes, launches and reports may go with it: the driver asks the next one
- * about each task, and keeps to itself what the scheduler knows already.
+ * The task states that the scheduler has seen. Launches and updates can be lost in a master failover, so the driver reconciles
+ * every task with the new leader and filters out the states that the scheduler already knows.
  */
 final class KnownTasks {
   private static final class Known {
@@ -29,14 +29,14 @@ final class KnownTasks {
   }
 
   private final Map<TaskID, Known> tasks = new HashMap<>();
-  /** About which the driver has asked, and the scheduler has not. */
+  /** Tasks that the driver, not the scheduler, is reconciling. */
   private final Set<TaskID> asked = new HashSet<>();
 
   synchronized void launched(TaskInfo task) {
     tasks.put(task.getTaskId(), new Known(task.getSlaveId(), TaskState.TASK_STAGING));
   }
 
-  /** Questions about all that have not ended. */
+  /** Returns the reconciliation requests for all non-terminal tasks. */
   synchronized List<Reconcile.Task> questions() {
     List<Reconcile.Task> questions = new ArrayList<>();
     for (Map.Entry<TaskID, Known> each : tasks.entrySet()) {
@@ -46,17 +46,17 @@ final class KnownTasks {
     return questions;
   }
 
-  /** The scheduler asks for itself: it is told all answers. */
+  /** The scheduler started its own reconciliation, so it must receive every response. */
   synchronized void schedulerAsks() {
     asked.clear();
   }
 
-  /** @return whether the scheduler is to hear of it */
+  /** @return whether to pass the status to the scheduler */
   synchronized boolean take(TaskStatus status) {
     TaskID id = status.getTaskId();
     Known known = tasks.get(id);
-    boolean isOwnAnswer = status.getReason() == TaskStatus.Reason.REASON_RECONCILIATION && asked.remove(id);
-    if (isOwnAnswer && (known == null || known.state == status.getState())) return false;
+    boolean isDriverReconciliation = status.getReason() == TaskStatus.Reason.REASON_RECONCILIATION && asked.remove(id);
+    if (isDriverReconciliation && (known == null || known.state == status.getState())) return false;
     if (hasEnded(status.getState())) tasks.remove(id);
     else tasks.put(id, new Known(status.getSlaveId(), status.getState()));
     return true;

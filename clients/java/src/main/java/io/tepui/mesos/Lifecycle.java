@@ -2,14 +2,14 @@ package io.tepui.mesos;
 
 import org.apache.mesos.Protos.Status;
 
-/** Whether a driver runs, and how it ended. */
+/** Tracks a driver's status: not started, running, stopped or aborted. */
 public final class Lifecycle {
   private final Runnable onEnd;
   private Status status = Status.DRIVER_NOT_STARTED;
-  /** Tells why it ends. Whoever waits for the end often ends the process then: not before the scheduler has heard that. */
-  private Thread teller;
+  /** The thread that is delivering the error callback. {@link #join} waits for it, because its caller often exits the process. */
+  private Thread errorThread;
 
-  /** @param onEnd called once, when it was stopped or aborted; may be called on any thread */
+  /** @param onEnd called once, on any thread, when the driver is stopped or aborted */
   public Lifecycle(Runnable onEnd) {
     this.onEnd = onEnd;
   }
@@ -22,14 +22,14 @@ public final class Lifecycle {
     return status == Status.DRIVER_RUNNING;
   }
 
-  /** @return whether this call has started it */
+  /** @return whether this call started the driver */
   public synchronized boolean start() {
     if (status != Status.DRIVER_NOT_STARTED) return false;
     status = Status.DRIVER_RUNNING;
     return true;
   }
 
-  /** @return that it is stopped, or that it was aborted before */
+  /** @return DRIVER_STOPPED if the driver was running, otherwise its previous status */
   public Status stop() {
     Status before = end(Status.DRIVER_STOPPED);
     return before == Status.DRIVER_RUNNING ? Status.DRIVER_STOPPED : before;
@@ -40,34 +40,34 @@ public final class Lifecycle {
     return before == Status.DRIVER_RUNNING ? Status.DRIVER_ABORTED : before;
   }
 
-  /** Aborts, then says why; only then it has ended for those who wait. */
-  void abort(Runnable lastWord) {
+  /** Aborts, then runs the callback. {@link #join} returns only after the callback. */
+  void abort(Runnable onError) {
     synchronized (this) {
-      teller = Thread.currentThread();
+      errorThread = Thread.currentThread();
     }
     abort();
     try {
-      lastWord.run();
+      onError.run();
     } finally {
       synchronized (this) {
-        teller = null;
+        errorThread = null;
         notifyAll();
       }
     }
   }
 
-  /** Waits until it has ended. The scheduler may do so too when it is told why. */
+  /** Waits until the driver has ended. Safe to call from the error callback. */
   public synchronized Status join() {
     try {
-      while (status == Status.DRIVER_RUNNING || isToldElsewhere()) wait();
+      while (status == Status.DRIVER_RUNNING || isErrorCallbackRunning()) wait();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
     return status;
   }
 
-  private boolean isToldElsewhere() {
-    return teller != null && teller != Thread.currentThread();
+  private boolean isErrorCallbackRunning() {
+    return errorThread != null && errorThread != Thread.currentThread();
   }
 
   private Status end(Status how) {

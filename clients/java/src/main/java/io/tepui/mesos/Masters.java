@@ -9,12 +9,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** What a framework was told of its masters. Any of them will do: those that do not lead send to the one that does. */
+/** The configured master addresses. Any master works, because followers redirect to the leader. */
 public final class Masters {
   static final int PORT = 5050;
 
   final List<Address> addresses;
-  /** Whether an address began with <code>https://</code>. */
+  /** Whether any address starts with <code>https://</code>. */
   final boolean isHttps;
 
   private Masters(List<Address> addresses, boolean isHttps) {
@@ -23,9 +23,9 @@ public final class Masters {
   }
 
   /**
-   * @param text <code>host:port</code> of any or all masters, with commas; <code>file:///path</code> of a file that holds such a
-   *     text; or <code>zk://…</code>, see {@link #ofZooKeeper}
-   * @throws IllegalArgumentException that says what is wrong with it
+   * @param text a comma-separated list of <code>host:port</code>; <code>file:///path</code> of a file that contains such a list;
+   *     or <code>zk://…</code>, see {@link #ofZooKeeper}
+   * @throws IllegalArgumentException if the text is invalid
    */
   public static Masters read(String text) {
     String given = text.trim();
@@ -39,23 +39,23 @@ public final class Masters {
       isHttps |= each.toLowerCase(Locale.ROOT).startsWith("https://");
       addresses.add(Address.read(each.replaceFirst("^(?i)(mesos|https?)://", "").replaceFirst("/.*$", ""), PORT));
     }
-    if (addresses.isEmpty()) throw new IllegalArgumentException("no master: give host:port of at least one");
+    if (addresses.isEmpty()) throw new IllegalArgumentException("no master address: specify at least one host:port");
     return new Masters(addresses, isHttps);
   }
 
   private static String contentOf(String path) {
     try {
       String content = new String(Files.readAllBytes(Paths.get(path)), StandardCharsets.UTF_8).trim();
-      if (content.startsWith("file://")) throw new IllegalArgumentException(path + " names another file");
+      if (content.startsWith("file://")) throw new IllegalArgumentException(path + " refers to another file");
       return content;
     } catch (IOException error) {
-      throw new IllegalArgumentException("the masters should be in a file: " + error);
+      throw new IllegalArgumentException("cannot read the file of master addresses: " + error);
     }
   }
 
   /**
-   * There is no ZooKeeper to ask. Where <code>TEPUI_MASTER</code> names the masters, these are meant; else they are looked for on
-   * the machines that the text names, at the masters' own port, for that is where most clusters had their ZooKeeper.
+   * Tepui has no ZooKeeper. Uses <code>TEPUI_MASTER</code> if it is set. Otherwise uses the URL's hosts with the default master
+   * port, because most Mesos clusters ran ZooKeeper on the master hosts.
    */
   private static Masters ofZooKeeper(String text) {
     String set = Settings.text("TEPUI_MASTER");
@@ -65,10 +65,10 @@ public final class Masters {
     for (String each : hosts.split(",")) {
       if (!each.trim().isEmpty()) addresses.add(new Address(Address.read(each, PORT).host, PORT));
     }
-    if (addresses.isEmpty()) throw new IllegalArgumentException("\"" + text + "\" names no machine");
+    if (addresses.isEmpty()) throw new IllegalArgumentException("\"" + text + "\" contains no host");
     Masters masters = new Masters(addresses, false);
-    Notices.say("masters are not found by ZooKeeper: of " + text.replaceFirst("//.*@", "//") + " only the machines count, as "
-        + masters + ". If they are elsewhere, name them in TEPUI_MASTER.");
+    Notices.say("ZooKeeper is not used: treating the hosts of " + text.replaceFirst("//.*@", "//") + " as the masters "
+        + masters + ". If the masters run elsewhere, set TEPUI_MASTER.");
     return masters;
   }
 

@@ -1,10 +1,10 @@
 package io.tepui.mesos;
 
-/** Lines for the person in front of the framework, on standard error: frameworks bring loggers of all kinds, or none. */
+/** Prints messages for the user to standard error, because frameworks use many different loggers, or none. */
 public final class Notices {
   private Notices() {}
 
-  /** @param text one line, without a name in front */
+  /** @param text one line, without a prefix */
   public static void say(String text) {
     System.err.println("tepui: " + text);
   }

@@ -4,7 +4,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** RecordIO: messages one after the other, each with its length in decimal digits and a line feed in front. */
+/** Reads RecordIO: each record is preceded by its length in decimal and a line feed. */
 final class Records {
   private final DataInputStream in;
 
@@ -12,13 +12,13 @@ final class Records {
     this.in = new DataInputStream(in);
   }
 
-  /** Waits for the next one. @throws IOException at the end of the stream, too */
+  /** Blocks until the next record arrives. @throws IOException on an error or at the end of the stream */
   byte[] next() throws IOException {
     long length = 0;
     for (int digit = in.readUnsignedByte(); digit != '\n'; digit = in.readUnsignedByte()) {
-      if (digit < '0' || digit > '9') throw new IOException("the stream holds something else than events");
+      if (digit < '0' || digit > '9') throw new IOException("the event stream is not valid RecordIO");
       length = length * 10 + digit - '0';
-      if (length > Limits.EVENT_BYTES) throw new IOException("an event of more than " + Limits.EVENT_BYTES + " bytes");
+      if (length > Limits.EVENT_BYTES) throw new IOException("an event exceeds " + Limits.EVENT_BYTES + " bytes");
     }
     byte[] record = new byte[(int) length];
     in.readFully(record);

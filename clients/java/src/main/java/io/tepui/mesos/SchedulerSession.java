@@ -22,9 +22,9 @@ import org.apache.mesos.scheduler.Protos.Call;
 import org.apache.mesos.scheduler.Protos.Event;
 
 /**
- * A scheduler's life with the leading master. A leader that goes is followed by another within a second; the scheduler is told only
- * what it has to know of that: which offers have gone, what became of its tasks, and who leads. That there is no master it hears
- * when that has lasted for a while, for some frameworks end themselves then.
+ * A scheduler's session with the leading master. A failover normally takes less than a second, so the scheduler sees only its
+ * effects: rescinded offers, changed task states, and the new leader. A disconnection is reported only after a delay, because some
+ * frameworks exit on it.
  */
 public final class SchedulerSession extends Session {
   private static final String PATH = "/api/v1/scheduler";
@@ -37,17 +37,17 @@ public final class SchedulerSession extends Session {
   private final KnownTasks tasks = new KnownTasks();
   private final TaskErrors errors;
   private final FailedTasks failures;
-  private final long patienceMs = 1000 * Settings.seconds("TEPUI_DISCONNECT_AFTER", Limits.DISCONNECT_AFTER_SECONDS);
-  /** Offers that the scheduler has and has not answered. */
+  private final long timeoutMs = 1000 * Settings.seconds("TEPUI_DISCONNECT_AFTER", Limits.DISCONNECT_AFTER_SECONDS);
+  /** The scheduler's outstanding offers. */
   private final Set<OfferID> offers = new HashSet<>();
-  // Only the thread that reads knows these.
+  // Accessed only by the event reader thread.
   private boolean isRegistered;
   private boolean isConnected;
   private long lostSinceMs;
   private volatile Subscription.Stream current;
   private volatile boolean isStopping;
 
-  /** @param acknowledges each report, as soon as the scheduler has taken it */
+  /** @param acknowledges whether to acknowledge each update after the scheduler has processed it */
   public SchedulerSession(
       SchedulerDriver driver, Scheduler scheduler, Terms terms, Masters masters, Access access, boolean acknowledges) {
     super("tepui-scheduler", masters.addresses, access, PATH, Limits.HEARTBEATS_MISSED * Limits.HEARTBEAT_MS);
@@ -60,7 +60,7 @@ public final class SchedulerSession extends Session {
     acknowledgements = new Acknowledgements(access, PATH);
   }
 
-  /** @param failover whether the framework stays, with its tasks, for a scheduler that comes after this one */
+  /** @param failover whether the framework and its tasks remain for another scheduler */
   public Status stop(boolean failover) {
     if (lifecycle.isRunning()) {
       isStopping = true;
@@ -80,11 +80,11 @@ public final class SchedulerSession extends Session {
     acknowledgements.end();
   }
 
-  // What the scheduler asks for.
+  // Calls from the scheduler.
 
-  /** Returns at once. @param fill gets a call that has its type and framework, when it is sent */
+  /** Does not block. @param fill completes the call when it is sent; type and framework id are already set */
   public Status send(Call.Type type, Function<Call.Builder, Call.Builder> fill) {
-    return send(type, fill, (reason) -> Notices.say(type + " was not taken: " + reason));
+    return send(type, fill, (reason) -> Notices.say(type + " failed: " + reason));
   }
 
   private Status send(Call.Type type, Function<Call.Builder, Call.Builder> fill, Calls.Outcome outcome) {
@@ -111,7 +111,7 @@ public final class SchedulerSession extends Session {
     return send(Call.Type.DECLINE, (call) -> call.setDecline(decline));
   }
 
-  /** Asked for by the scheduler itself. @param about none for all */
+  /** Reconciliation requested by the scheduler. @param about empty for all tasks */
   public Status reconcile(Collection<Call.Reconcile.Task> about) {
     tasks.schedulerAsks();
     return ask(about);
@@ -122,12 +122,12 @@ public final class SchedulerSession extends Session {
     return send(Call.Type.RECONCILE, (call) -> call.setReconcile(reconcile));
   }
 
-  /** Tells the master the terms as they are when it is sent. */
+  /** Sends UPDATE_FRAMEWORK with the values that are current at the time of sending. */
   public Status update() {
     return send(Call.Type.UPDATE_FRAMEWORK, (call) -> call.setUpdateFramework(terms.update()));
   }
 
-  /** Returns at once. What does not arrive is reported again, and can be acknowledged then. */
+  /** Does not block. If the acknowledgement is lost, the agent retries the update. */
   public Status acknowledge(TaskStatus status) {
     Subscription.Stream stream = current;
     if (!lifecycle.isRunning() || stream == null || status.getUuid().isEmpty()) return lifecycle.status();
@@ -138,7 +138,7 @@ public final class SchedulerSession extends Session {
     return lifecycle.status();
   }
 
-  /** @return whether the scheduler had one of them */
+  /** @return whether any of the offers was outstanding */
   private boolean forget(Collection<OfferID> ids) {
     synchronized (offers) {
       return offers.removeAll(ids);
@@ -154,12 +154,12 @@ public final class SchedulerSession extends Session {
     return launched;
   }
 
-  /** The scheduler would wait for these tasks for ever. */
+  /** Reports the tasks of a failed launch as lost or dropped. Otherwise the scheduler would wait for them forever. */
   private void failed(List<TaskInfo> launched, String reason) {
     TaskState state = terms.isPartitionAware() ? TaskState.TASK_DROPPED : TaskState.TASK_LOST;
     for (TaskInfo each : launched) {
       TaskStatus status = TaskStatus.newBuilder().setTaskId(each.getTaskId()).setSlaveId(each.getSlaveId())
-          .setState(state).setMessage("the launch was not taken: " + reason)
+          .setState(state).setMessage("the launch failed: " + reason)
           .setSource(TaskStatus.Source.SOURCE_MASTER).setReason(TaskStatus.Reason.REASON_MASTER_DISCONNECTED)
           .setTimestamp(System.currentTimeMillis() / 1000.0).build();
       callbacks.add(() -> {
@@ -169,7 +169,7 @@ public final class SchedulerSession extends Session {
     }
   }
 
-  // What the master says.
+  // Events from the master.
 
   @Override
   public byte[] subscribe() {
@@ -217,7 +217,7 @@ public final class SchedulerSession extends Session {
   private void tell(Event event, Subscription.Stream stream) {
     switch (event.getType()) {
       case OFFERS:
-        // Those of an earlier leader are worth nothing by now.
+        // Offers from an earlier subscription are no longer valid.
         if (stream == current) offered(event.getOffers().getOffersList());
         break;
       case RESCIND: {
@@ -243,7 +243,7 @@ public final class SchedulerSession extends Session {
         break;
       }
       default:
-        // Inverse offers and reports on operations have no callback in this interface.
+        // This interface has no callbacks for inverse offers or operation status updates.
     }
   }
 
@@ -269,7 +269,7 @@ public final class SchedulerSession extends Session {
   public void broken(Subscription.Stream stream) {
     current = null;
     calls.interrupt();
-    // A framework that is removed loses its stream first, and then hears that it was.
+    // During a teardown the stream closes before the response arrives, so keep the call connections open.
     if (!isStopping) stream.closeCalls();
     if (!isConnected) return;
     isConnected = false;
@@ -288,18 +288,18 @@ public final class SchedulerSession extends Session {
 
   @Override
   public void searching() {
-    if (lostSinceMs == 0 || isConnected || Clock.nowMs() - lostSinceMs < patienceMs) return;
+    if (lostSinceMs == 0 || isConnected || Clock.nowMs() - lostSinceMs < timeoutMs) return;
     lostSinceMs = 0;
     callbacks.add(() -> scheduler.disconnected(driver));
-    calls.giveUp("there is no master");
+    calls.giveUp("not connected to a master");
   }
 
   @Override
   public void refused(String reason) {
-    // Another scheduler may have taken the framework over: subscribed again, this one would take it back.
+    // Another scheduler may have taken over the framework. Resubscribing would take it back.
     subscription.end();
     if (isStopping) {
-      // The master has removed the framework, as it was asked to.
+      // The master removed the framework, as requested.
       calls.end();
       return;
     }

@@ -2,9 +2,9 @@ package io.tepui.mesos;
 
 import java.io.IOException;
 
-/** Sends calls beside a stream, one after the other. Not for several threads. */
+/** Sends the calls of a subscription one at a time. Not thread-safe. */
 final class Sender {
-  /** The call arrived and was not taken; it would not be taken another time either. */
+  /** The call was rejected, and a retry would be rejected too. */
   static final class Refused extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -16,7 +16,7 @@ final class Sender {
   private final Access access;
   private final String path;
   private Connection connection;
-  /** Beside which the connection was opened: after it, the other end may be another process. */
+  /** The stream for which the connection was opened. A later stream may lead to another process. */
   private Subscription.Stream last;
 
   Sender(Access access, String path) {
@@ -24,22 +24,22 @@ final class Sender {
     this.path = path;
   }
 
-  /** @throws IOException if nobody knows whether it arrived, or if the stream is over */
+  /** @throws IOException if the outcome is unknown or the stream has ended */
   void send(byte[] call, Subscription.Stream stream) throws IOException, Refused {
     if (connection == null || last != stream || !connection.isFresh()) reconnect(stream);
-    Answer answer;
+    Response response;
     String text;
     try {
-      answer = connection.post(path, Subscription.headers(stream), call, Limits.ANSWER_MS);
-      text = answer.text();
+      response = connection.post(path, Subscription.headers(stream), call, Limits.RESPONSE_MS);
+      text = response.text();
     } catch (IOException error) {
       close();
       throw error;
     }
-    if (answer.status == 200 || answer.status == 202) return;
-    String reason = answer.status + " " + text;
-    boolean isTooLate = answer.status == 307 || text.contains("not subscribed") || text.contains("match the stream ID");
-    if (isTooLate || answer.status >= 500 && answer.status != 501) throw new IOException(reason);
+    if (response.status == 200 || response.status == 202) return;
+    String reason = response.status + " " + text;
+    boolean isTooLate = response.status == 307 || text.contains("not subscribed") || text.contains("match the stream ID");
+    if (isTooLate || response.status >= 500 && response.status != 501) throw new IOException(reason);
     throw new Refused(reason);
   }
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.mesos.Protos.Status;
 
-/** What a scheduler's life with its master and an executor's with its agent have in common: the threads, their begin and their end. */
+/** The threads and lifecycle shared by scheduler and executor sessions. */
 public abstract class Session implements Subscription.Owner {
   final Lifecycle lifecycle = new Lifecycle(this::end);
   final Callbacks callbacks;
@@ -12,8 +12,8 @@ public abstract class Session implements Subscription.Owner {
   final Calls calls;
 
   /**
-   * @param name of the thread that calls the framework's or executor's own code
-   * @param silenceMs after which a stream is taken for dead; 0 for never
+   * @param name name of the callback thread
+   * @param silenceMs read timeout after which a stream is considered dead; 0 for none
    */
   Session(String name, List<Address> addresses, Access access, String path, int silenceMs) {
     callbacks = new Callbacks(name, lifecycle);
@@ -40,7 +40,7 @@ public abstract class Session implements Subscription.Owner {
     callbacks.end();
   }
 
-  /** Returns at once. See {@link Calls.Call}. */
+  /** Does not block. See {@link Calls.Call}. */
   final Status send(Supplier<byte[]> body, boolean isRepeatable, Calls.Outcome outcome) {
     if (lifecycle.isRunning()) calls.add(new Calls.Call(body, isRepeatable, outcome));
     return lifecycle.status();

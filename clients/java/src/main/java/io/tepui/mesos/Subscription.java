@@ -11,35 +11,35 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keeps one stream of events open: finds who serves it, subscribes, reads, and begins again when it breaks. What the events mean
- * is its owner's business.
+ * Maintains one event stream: finds the leader, subscribes, reads events, and resubscribes when the stream breaks. The owner
+ * interprets the events.
  */
 public final class Subscription implements Runnable {
-  /** Whose events these are. All is called on the thread that reads. */
+  /** Receives the events. All methods are called on the event reader thread. */
   interface Owner {
-    /** The message by which to subscribe; asked for at each attempt. */
+    /** Returns the SUBSCRIBE call. Called for each attempt. */
     byte[] subscribe();
 
-    /** @throws IOException if it is no event: the stream is begun anew */
+    /** @throws IOException if the event is malformed; the driver then resubscribes */
     void take(byte[] event, Stream stream) throws IOException;
 
-    /** Nothing more comes on this stream. */
+    /** The stream has ended. */
     void broken(Stream stream);
 
-    /** Called again and again while there is no stream. */
+    /** Called repeatedly while there is no stream. */
     void searching();
 
-    /** This framework or executor is not wanted; there is no further attempt. */
+    /** The subscription was rejected and will not be retried. */
     void refused(String reason);
   }
 
-  /** One stream from its beginning to its end. */
+  /** One event stream. */
   static final class Stream {
     final Address at;
-    /** Of HTTP's <code>Mesos-Stream-Id</code>; null where there is none. */
+    /** The <code>Mesos-Stream-Id</code> header; null if absent. */
     final String id;
     private final Connection connection;
-    /** Of calls beside it. */
+    /** The connections that carry this stream's calls. */
     private final Set<Connection> calls = ConcurrentHashMap.newKeySet();
 
     private Stream(Connection connection, String id) {
@@ -48,7 +48,7 @@ public final class Subscription implements Runnable {
       this.connection = connection;
     }
 
-    /** Whoever reads finds it broken. */
+    /** Makes the reader fail. */
     void close() {
       connection.close();
     }
@@ -61,7 +61,7 @@ public final class Subscription implements Runnable {
       calls.remove(ofCalls);
     }
 
-    /** Whoever waits for an answer waits no longer: a machine that has lost its power says no more that it is gone. */
+    /** Aborts the calls in flight, because a host that lost power never closes its connections. */
     void closeCalls() {
       for (Connection each : calls) each.close();
     }
@@ -83,12 +83,12 @@ public final class Subscription implements Runnable {
   private volatile Connection connection;
   private volatile boolean isOver;
   private int next;
-  /** Attempts that failed since the last subscription. */
+  /** Failed attempts since the last successful subscription. */
   private int failures;
   private long searchingSinceMs;
-  private boolean isWhySaid;
+  private boolean isReasonPrinted;
 
-  /** @param silenceMs after which a stream is taken for dead; 0 for never */
+  /** @param silenceMs read timeout after which a stream is considered dead; 0 for none */
   Subscription(List<Address> addresses, Access access, String path, int silenceMs, Owner owner) {
     this.addresses = addresses;
     this.access = access;
@@ -97,7 +97,7 @@ public final class Subscription implements Runnable {
     this.owner = owner;
   }
 
-  /** From any thread; a wait for the next event ends at once. */
+  /** May be called from any thread. Interrupts a blocked read. */
   void end() {
     isOver = true;
     Connection open = connection;
@@ -115,11 +115,11 @@ public final class Subscription implements Runnable {
       try (Connection opened = new Connection(at, access, Limits.CONNECT_MS)) {
         connection = opened;
         if (isOver) return;
-        Answer answer = opened.post(path, headers(null), owner.subscribe(), Limits.SUBSCRIBE_MS);
-        if (answer.status == 200) follow(opened, answer);
-        else leader = leaderOf(answer);
-        if (answer.status >= 400 && answer.status < 500) refuse(at, answer);
-        if (leader == null && answer.status != 200) failed(at, "it answered " + answer.status + " " + answer.text());
+        Response response = opened.post(path, headers(null), owner.subscribe(), Limits.SUBSCRIBE_MS);
+        if (response.status == 200) follow(opened, response);
+        else leader = leaderOf(response);
+        if (response.status >= 400 && response.status < 500) refuse(at, response);
+        if (leader == null && response.status != 200) failed(at, "responded with " + response.status + " " + response.text());
       } catch (IOException error) {
         failed(at, Unreachable.reason(error));
       }
@@ -130,45 +130,45 @@ public final class Subscription implements Runnable {
     }
   }
 
-  private void refuse(Address at, Answer answer) throws IOException {
+  private void refuse(Address at, Response response) throws IOException {
     isOver = true;
-    String text = answer.text();
-    owner.refused(at + " answered " + answer.status + " " + text + advice(answer.status, text));
+    String text = response.text();
+    owner.refused(at + " responded with " + response.status + " " + text + advice(response.status, text));
   }
 
   private static String advice(int status, String text) {
-    if (status == 401) return ": name who calls by a Credential, TEPUI_TOKEN, or TEPUI_PRINCIPAL and TEPUI_SECRET";
-    // So agents answer, and other servers.
+    if (status == 401) return ": authenticate with a Credential, TEPUI_TOKEN, or TEPUI_PRINCIPAL and TEPUI_SECRET";
+    // Typical responses of agents and unrelated servers.
     if (status == 404 || text.contains("parse body")) return ": is that the address of a master?";
     return "";
   }
 
-  private void follow(Connection opened, Answer answer) {
-    Stream stream = new Stream(opened, answer.header("mesos-stream-id"));
+  private void follow(Connection opened, Response response) {
+    Stream stream = new Stream(opened, response.header("mesos-stream-id"));
     try {
       opened.setSilence(silenceMs);
-      Records records = new Records(answer);
+      Records records = new Records(response);
       while (!isOver) {
         byte[] event = records.next();
         failures = 0;
         owner.take(event, stream);
       }
     } catch (IOException error) {
-      // It is begun anew.
+      // The caller resubscribes.
     }
     searchingSinceMs = Clock.nowMs();
-    isWhySaid = false;
+    isReasonPrinted = false;
     if (!isOver) owner.broken(stream);
   }
 
   private void failed(Address at, String reason) {
     long searchedMs = Clock.nowMs() - searchingSinceMs;
-    if (isOver || isWhySaid || searchedMs < Limits.SILENT_SEARCH_MS) return;
-    isWhySaid = true;
-    Notices.say("no master has taken the subscription for " + searchedMs / 1000 + " s; " + at + ": " + reason);
+    if (isOver || isReasonPrinted || searchedMs < Limits.SILENT_SEARCH_MS) return;
+    isReasonPrinted = true;
+    Notices.say("unable to subscribe for " + searchedMs / 1000 + " s; " + at + ": " + reason);
   }
 
-  /** Waits grow with every round through the addresses, not with every address: a new leader is to be found soon. */
+  /** The backoff grows per pass through the addresses, not per address, so that a new leader is found quickly. */
   private void pause() {
     owner.searching();
     int round = Math.min(failures++ / addresses.size(), 20);
@@ -180,15 +180,15 @@ public final class Subscription implements Runnable {
     }
   }
 
-  /** @return null where the answer names none */
-  private static Address leaderOf(Answer answer) {
-    String location = answer.header("location");
-    if (answer.status != 307 || location == null) return null;
+  /** @return null unless the response is a redirect */
+  private static Address leaderOf(Response response) {
+    String location = response.header("location");
+    if (response.status != 307 || location == null) return null;
     Matcher found = LOCATION.matcher(location);
     return found.find() ? Address.read(found.group(1), Masters.PORT) : null;
   }
 
-  /** Of a message on that stream. @param stream null for the first one */
+  /** Returns the request headers. @param stream null for SUBSCRIBE */
   static Map<String, String> headers(Stream stream) {
     Map<String, String> headers = new HashMap<>();
     headers.put("Content-Type", PROTOBUF);

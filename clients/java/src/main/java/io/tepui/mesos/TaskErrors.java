@@ -13,14 +13,14 @@ import org.apache.mesos.Protos.Offer;
 import org.apache.mesos.Protos.SlaveID;
 import org.apache.mesos.Protos.TaskStatus;
 
-/** Reads from agents how a task's standard error ends. */
+/** Fetches the end of a task's stderr from its agent. */
 final class TaskErrors {
-  /** Of Java's exceptions: the causes, which stand between such lines, say more. */
+  /** Matches Java stack frames. They are omitted so that the exception messages remain visible. */
   private static final Pattern STACK_FRAME = Pattern.compile("\\s+(at |\\.\\.\\. \\d+ more)");
 
   private final Access access;
   private final Terms terms;
-  /** Where agents listen, as their offers say. */
+  /** Agent addresses, taken from offers. */
   private final Map<SlaveID, Address> agents = new ConcurrentHashMap<>();
 
   TaskErrors(Access access, Terms terms) {
@@ -34,7 +34,7 @@ final class TaskErrors {
     agents.put(offer.getSlaveId(), new Address(host.isEmpty() ? offer.getHostname() : host, offer.getUrl().getAddress().getPort()));
   }
 
-  /** Returns at once. What cannot be read is left out: the reason has been said already. */
+  /** Prints the lines asynchronously. Errors are ignored, because the failure reason has already been printed. */
   void show(TaskStatus status) {
     Address agent = agents.get(status.getSlaveId());
     boolean hasRun = !status.hasSource() || status.getSource() != TaskStatus.Source.SOURCE_MASTER;
@@ -43,27 +43,27 @@ final class TaskErrors {
       try {
         say(endOf(agent, path(status)).split("\\n"));
       } catch (IOException error) {
-        // See above.
+        // Best effort.
       }
     }).start();
   }
 
   private String path(TaskStatus status) throws UnsupportedEncodingException {
-    // A task without an executor of its own has one with its id.
+    // A command task's executor id equals its task id.
     String executor = status.hasExecutorId() ? status.getExecutorId().getValue() : status.getTaskId().getValue();
     String file = "/frameworks/" + terms.id().getValue() + "/executors/" + executor + "/runs/latest/stderr";
     return "/files/download?path=" + URLEncoder.encode(file, "UTF-8");
   }
 
-  /** Without what comes before: such a file may have grown for days. */
+  /** Downloads only the end of the file, which may be very large. */
   private String endOf(Address agent, String path) throws IOException {
     long from;
     try (Connection connection = new Connection(agent, access, Limits.CONNECT_MS)) {
-      Answer answer = connection.get(path, Collections.<String, String>emptyMap(), Limits.CONNECT_MS);
-      if (answer.status != 200) return "";
-      String length = answer.header("content-length");
-      from = length == null ? 0 : Long.parseLong(length) - Limits.LAST_WORDS_BYTES;
-      if (from <= 0) return answer.text();
+      Response response = connection.get(path, Collections.<String, String>emptyMap(), Limits.CONNECT_MS);
+      if (response.status != 200) return "";
+      String length = response.header("content-length");
+      from = length == null ? 0 : Long.parseLong(length) - Limits.STDERR_TAIL_BYTES;
+      if (from <= 0) return response.text();
     }
     try (Connection connection = new Connection(agent, access, Limits.CONNECT_MS)) {
       return connection.get(path, Collections.singletonMap("Range", "bytes=" + from + "-"), Limits.CONNECT_MS).text();
@@ -75,7 +75,7 @@ final class TaskErrors {
     for (String each : lines) {
       if (!each.trim().isEmpty() && !STACK_FRAME.matcher(each).lookingAt()) telling.add(each);
     }
-    int from = Math.max(0, telling.size() - Limits.LAST_WORDS_LINES);
+    int from = Math.max(0, telling.size() - Limits.STDERR_TAIL_LINES);
     for (String each : telling.subList(from, telling.size())) Notices.say("  " + each);
   }
 }

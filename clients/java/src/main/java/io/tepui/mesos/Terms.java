@@ -12,7 +12,7 @@ import org.apache.mesos.Protos.FrameworkInfo;
 import org.apache.mesos.scheduler.Protos.Call;
 import org.apache.mesos.scheduler.Protos.OfferConstraints;
 
-/** What a framework says of itself, and in which of its roles it wants offers: each subscription takes it along. */
+/** The framework's FrameworkInfo, suppressed roles and offer constraints, which are sent with every subscription. */
 public final class Terms {
   private FrameworkInfo info;
   private final Set<String> suppressed;
@@ -23,7 +23,7 @@ public final class Terms {
     this.suppressed = new TreeSet<>(suppressedRoles);
   }
 
-  /** Where a framework names none, it is this user's, on this machine. */
+  /** Defaults the user and hostname to the current ones. */
   private static FrameworkInfo complete(FrameworkInfo info) {
     FrameworkInfo.Builder complete = info.toBuilder();
     if (info.getUser().isEmpty()) complete.setUser(System.getProperty("user.name"));
@@ -59,12 +59,12 @@ public final class Terms {
     info = info.toBuilder().setId(id).build();
   }
 
-  /** @param roles empty for all */
+  /** @param roles empty for all roles */
   public synchronized void suppress(Collection<String> roles) {
     suppressed.addAll(roles.isEmpty() ? roles() : roles);
   }
 
-  /** @param roles empty for all */
+  /** @param roles empty for all roles */
   public synchronized void revive(Collection<String> roles) {
     suppressed.removeAll(roles.isEmpty() ? roles() : roles);
   }
@@ -83,7 +83,7 @@ public final class Terms {
     return false;
   }
 
-  /** The id stays. */
+  /** Retains the framework id. */
   public synchronized void replace(FrameworkInfo changed, Collection<String> suppressedRoles, OfferConstraints offerConstraints) {
     FrameworkInfo.Builder next = complete(changed).toBuilder();
     info = info.hasId() ? next.setId(info.getId()).build() : next.build();

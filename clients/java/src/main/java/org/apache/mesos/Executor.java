@@ -7,31 +7,31 @@ import org.apache.mesos.Protos.TaskID;
 import org.apache.mesos.Protos.TaskInfo;
 
 /**
- * What an executor is told. A driver calls one method at a time, all on one thread: work that lasts belongs on another. An exception
- * that is thrown aborts the driver. What many executors do not care about does nothing unless it is overridden.
+ * The callbacks of an executor. The driver invokes them one at a time on a single thread, so long-running work belongs on another
+ * thread. An exception aborts the driver. Optional callbacks do nothing by default.
  */
 public interface Executor {
-  /** The agent knows this executor. Comes once, before everything else. */
+  /** Called once, before any other callback, when the executor has registered with the agent. */
   default void registered(ExecutorDriver driver, ExecutorInfo executorInfo, FrameworkInfo frameworkInfo, SlaveInfo slaveInfo) {}
 
-  /** The agent is back. */
+  /** Called when the executor has reconnected to the agent. */
   default void reregistered(ExecutorDriver driver, SlaveInfo slaveInfo) {}
 
-  /** The agent cannot be reached; it may be restarting. Tasks go on. */
+  /** Called when the connection to the agent is lost, for example during an agent restart. Tasks keep running. */
   default void disconnected(ExecutorDriver driver) {}
 
-  /** A task to run, and to report on. */
+  /** Asks the executor to run a task and send status updates for it. */
   void launchTask(ExecutorDriver driver, TaskInfo task);
 
-  /** A task to end. Its end is reported like any other. */
+  /** Asks the executor to kill a task and send its terminal status update. */
   void killTask(ExecutorDriver driver, TaskID taskId);
 
-  /** The scheduler has sent something. */
+  /** Delivers a message from the scheduler. */
   default void frameworkMessage(ExecutorDriver driver, byte[] data) {}
 
-  /** All tasks are to end, and then the process. The driver stops when this returns. */
+  /** Asks the executor to kill all tasks and exit. The driver stops when this method returns. */
   void shutdown(ExecutorDriver driver);
 
-  /** The executor cannot go on. The driver is aborted already. */
+  /** Reports a fatal error. The driver has already been aborted. */
   void error(ExecutorDriver driver, String message);
 }

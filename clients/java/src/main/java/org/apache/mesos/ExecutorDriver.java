@@ -3,26 +3,26 @@ package org.apache.mesos;
 import org.apache.mesos.Protos.Status;
 import org.apache.mesos.Protos.TaskStatus;
 
-/** An executor's connection to its agent. Calls may be made on any thread, and return at once. */
+/** An executor's connection to its agent. Methods may be called from any thread. Sending does not block. */
 public interface ExecutorDriver {
-  /** Begins, and returns at once. */
+  /** Starts the driver without blocking. */
   Status start();
 
-  /** Ends, when what was reported has reached the agent. */
+  /** Stops the driver after the queued updates have been sent to the agent. */
   Status stop();
 
-  /** Ends: there are no more callbacks. */
+  /** Aborts the driver. No further callbacks are invoked. */
   Status abort();
 
-  /** Waits until the driver was stopped or aborted. */
+  /** Waits until the driver is stopped or aborted. */
   Status join();
 
   /** {@link #start}, then {@link #join}. */
   Status run();
 
-  /** Reports on a task. The agent has it for sure when it is back after a restart, too. */
+  /** Sends a status update. Delivery is retried across agent restarts. */
   Status sendStatusUpdate(TaskStatus status);
 
-  /** Sends something to the scheduler. It may be lost. */
+  /** Sends a message to the scheduler. Delivery is best effort. */
   Status sendFrameworkMessage(byte[] data);
 }

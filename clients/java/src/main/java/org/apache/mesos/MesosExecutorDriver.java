@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.apache.mesos.Protos.Status;
 import org.apache.mesos.Protos.TaskStatus;
 
-/** The driver for executors, without native code. It finds the agent by the environment in which agents start executors. */
+/** A pure Java executor driver. It finds the agent through the environment variables that the agent sets. */
 public class MesosExecutorDriver extends SessionDriver implements ExecutorDriver {
   private final ExecutorSession session;
 

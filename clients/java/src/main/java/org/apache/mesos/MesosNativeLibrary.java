@@ -2,9 +2,9 @@ package org.apache.mesos;
 
 import java.util.Objects;
 
-/** There is no native library to load. Frameworks ask here which version of Mesos' interface they have before them. */
+/** A compatibility stub: there is no native library to load. Frameworks use it to query the version of the Mesos API. */
 public class MesosNativeLibrary {
-  /** That of the interface. */
+  /** The version of the Mesos API that the drivers implement. */
   public static final String VERSION = "1.11.0";
 
   private MesosNativeLibrary() {}
@@ -15,12 +15,12 @@ public class MesosNativeLibrary {
   /** Does nothing. */
   public static void load(String libname) {}
 
-  /** That of the interface, 1.11.0. */
+  /** Returns the version of the Mesos API, 1.11.0. */
   public static Version version() {
     return new Version(1, 11, 0);
   }
 
-  /** A version with its three numbers. */
+  /** A version of the form major.minor.patch. */
   public static class Version implements Comparable<Version> {
     public final long major;
     public final long minor;
@@ -28,18 +28,18 @@ public class MesosNativeLibrary {
 
     /** @throws IllegalArgumentException if a number is negative */
     public Version(long major, long minor, long patch) {
-      if (major < 0 || minor < 0 || patch < 0) throw new IllegalArgumentException("a version has no negative numbers");
+      if (major < 0 || minor < 0 || patch < 0) throw new IllegalArgumentException("version numbers must not be negative");
       this.major = major;
       this.minor = minor;
       this.patch = patch;
     }
 
-    /** The first of those with these numbers. */
+    /** Creates the version major.minor.0. */
     public Version(long major, long minor) {
       this(major, minor, 0);
     }
 
-    /** The first of those with this number. */
+    /** Creates the version major.0.0. */
     public Version(long major) {
       this(major, 0, 0);
     }

@@ -27,45 +27,44 @@ import org.apache.mesos.scheduler.Protos.Call;
 import org.apache.mesos.scheduler.Protos.OfferConstraints;
 
 /**
- * The driver for schedulers, without native code: it speaks the HTTP API of the masters.
+ * A pure Java scheduler driver that uses the masters' HTTP API.
  *
- * <p>The masters are given as <code>host:port</code> of any or all of them, with commas. Of <code>zk://…</code> only the machines
- * count, for there is no ZooKeeper: masters are looked for there at port 5050, unless <code>TEPUI_MASTER</code> names them.
+ * <p>Specify any or all masters as a comma-separated list of <code>host:port</code>. ZooKeeper is not used: for a
+ * <code>zk://…</code> URL, the driver contacts the URL's hosts on port 5050, unless <code>TEPUI_MASTER</code> is set.
  *
- * <p>Further settings are environment variables, or system properties of the same name in lower case with dots:
- * <code>TEPUI_TOKEN</code>, or <code>TEPUI_PRINCIPAL</code> and <code>TEPUI_SECRET</code>, where no {@link Credential} is given;
- * <code>TEPUI_CA</code> for masters that speak HTTPS, with <code>TEPUI_CERT</code> and <code>TEPUI_KEY</code> for a certificate of
- * the caller's own; <code>TEPUI_DISCONNECT_AFTER</code>, the seconds after which {@link Scheduler#disconnected} tells that there is
- * no master.
+ * <p>Other settings are environment variables, or system properties with the same name in lower case and with dots.
+ * <code>TEPUI_TOKEN</code>, or <code>TEPUI_PRINCIPAL</code> and <code>TEPUI_SECRET</code>, apply if no {@link Credential} is
+ * passed. <code>TEPUI_CA</code> enables HTTPS, and <code>TEPUI_CERT</code> and <code>TEPUI_KEY</code> set a client certificate.
+ * <code>TEPUI_DISCONNECT_AFTER</code> is the number of seconds without a master before {@link Scheduler#disconnected} is called.
  */
 public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriver {
   private final SchedulerSession session;
   private final Terms terms;
   private final boolean isImplicit;
 
-  /** Acknowledges by itself. @param master the masters, see above */
+  /** Creates a driver with implicit acknowledgements. */
   public MesosSchedulerDriver(Scheduler scheduler, FrameworkInfo framework, String master) {
     this(scheduler, framework, Collections.<String>emptyList(), master, true, null);
   }
 
-  /** Acknowledges by itself. */
+  /** Creates a driver with implicit acknowledgements and a credential. */
   public MesosSchedulerDriver(Scheduler scheduler, FrameworkInfo framework, String master, Credential credential) {
     this(scheduler, framework, Collections.<String>emptyList(), master, true, credential);
   }
 
-  /** See the last constructor. */
+  /** See the constructor with all parameters. */
   public MesosSchedulerDriver(
       Scheduler scheduler, FrameworkInfo framework, String master, boolean implicitAcknowledgements) {
     this(scheduler, framework, Collections.<String>emptyList(), master, implicitAcknowledgements, null);
   }
 
-  /** See the last constructor. */
+  /** See the constructor with all parameters. */
   public MesosSchedulerDriver(
       Scheduler scheduler, FrameworkInfo framework, String master, boolean implicitAcknowledgements, Credential credential) {
     this(scheduler, framework, Collections.<String>emptyList(), master, implicitAcknowledgements, credential);
   }
 
-  /** See the last constructor. */
+  /** See the constructor with all parameters. */
   public MesosSchedulerDriver(
       Scheduler scheduler,
       FrameworkInfo framework,
@@ -76,11 +75,11 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
   }
 
   /**
-   * @param suppressedRoles in which no offers are wanted at first
-   * @param implicitAcknowledgements whether a report counts as taken when {@link Scheduler#statusUpdate} returns; else the scheduler
-   *     calls {@link #acknowledgeStatusUpdate}
-   * @param credential as whom to call; null for what the environment says
-   * @throws IllegalArgumentException that says which setting or address cannot be used
+   * @param suppressedRoles the roles for which offers are initially suppressed
+   * @param implicitAcknowledgements whether an update is acknowledged when {@link Scheduler#statusUpdate} returns; otherwise the
+   *     scheduler must call {@link #acknowledgeStatusUpdate}
+   * @param credential null to use the credentials from the environment
+   * @throws IllegalArgumentException if a setting or address is invalid
    */
   public MesosSchedulerDriver(
       Scheduler scheduler,
@@ -124,13 +123,13 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
   @Override
   public Status launchTasks(Collection<OfferID> offerIds, Collection<TaskInfo> tasks, Filters filters) {
     Offer.Operation.Launch.Builder launch = Offer.Operation.Launch.newBuilder();
-    for (TaskInfo each : tasks) launch.addTaskInfos(SparkDrivers.mended(withFramework(each)));
+    for (TaskInfo each : tasks) launch.addTaskInfos(SparkDrivers.fixed(withFramework(each)));
     Offer.Operation operation =
         Offer.Operation.newBuilder().setType(Offer.Operation.Type.LAUNCH).setLaunch(launch).build();
     return acceptOffers(offerIds, Collections.singleton(operation), filters);
   }
 
-  /** Schedulers need not say whose executor it is. */
+  /** Fills in the executor's framework id, which schedulers may omit. */
   private TaskInfo withFramework(TaskInfo task) {
     if (!task.hasExecutor() || task.getExecutor().hasFrameworkId()) return task;
     TaskInfo.Builder complete = task.toBuilder();
@@ -198,10 +197,10 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
     return session.send(Call.Type.SUPPRESS, (call) -> call.setSuppress(suppress));
   }
 
-  /** @throws IllegalStateException if the driver does it by itself */
+  /** @throws IllegalStateException if implicit acknowledgements are enabled */
   @Override
   public Status acknowledgeStatusUpdate(TaskStatus status) {
-    if (isImplicit) throw new IllegalStateException("this driver acknowledges by itself: make it without that");
+    if (isImplicit) throw new IllegalStateException("cannot acknowledge explicitly: implicit acknowledgements are enabled");
     return session.acknowledge(status);
   }
 

@@ -10,41 +10,44 @@ import org.apache.mesos.Protos.SlaveID;
 import org.apache.mesos.Protos.TaskStatus;
 
 /**
- * What a framework's scheduler is told. A driver calls one method at a time, all on one thread, and none once it was stopped or
- * aborted. An exception that is thrown aborts the driver. What many schedulers do not care about does nothing unless it is overridden.
+ * The callbacks of a scheduler. The driver invokes them one at a time on a single thread, and never after it is stopped or
+ * aborted. An exception aborts the driver. Optional callbacks do nothing by default.
  */
 public interface Scheduler {
-  /** The framework is known to the cluster. Comes once, before everything else, also when a scheduler takes up an earlier one's id. */
+  /** Called once, before any other callback, when the framework has registered. This includes a failover with an existing id. */
   default void registered(SchedulerDriver driver, FrameworkID frameworkId, MasterInfo masterInfo) {}
 
-  /** Another master leads now, or the same one again. Offers from before were rescinded. */
+  /** Called after resubscribing to the same or a new leader. Earlier offers have been rescinded. */
   default void reregistered(SchedulerDriver driver, MasterInfo masterInfo) {}
 
   /**
-   * Resources that may be used. Each offer is to be accepted or declined.
+   * Delivers resource offers. The scheduler should accept or decline each one.
    *
-   * @param offers one for each agent and role
+   * @param offers one per agent and role
    */
   void resourceOffers(SchedulerDriver driver, List<Offer> offers);
 
-  /** This offer cannot be accepted any more. */
+  /** Called when an offer is no longer valid. */
   default void offerRescinded(SchedulerDriver driver, OfferID offerId) {}
 
-  /** The state of a task has changed. The same report may come more than once. */
+  /** Delivers a task status update. The same update may be delivered more than once. */
   void statusUpdate(SchedulerDriver driver, TaskStatus status);
 
-  /** An executor has sent something. */
+  /** Delivers a message from an executor. */
   default void frameworkMessage(SchedulerDriver driver, ExecutorID executorId, SlaveID slaveId, byte[] data) {}
 
-  /** There has been no master for a while (<code>TEPUI_DISCONNECT_AFTER</code>, 30 seconds). The driver goes on looking for one. */
+  /** Called after <code>TEPUI_DISCONNECT_AFTER</code> seconds (default 30) without a master. The driver keeps trying to reconnect. */
   default void disconnected(SchedulerDriver driver) {}
 
-  /** An agent has gone. What became of its tasks is reported by {@link #statusUpdate}. */
+  /** Called when an agent is lost. Its tasks are reported through {@link #statusUpdate}. */
   default void slaveLost(SchedulerDriver driver, SlaveID slaveId) {}
 
-  /** An executor has ended. @param status as waitpid has it */
+  /** Called when an executor has exited. @param status the wait status, as from waitpid */
   default void executorLost(SchedulerDriver driver, ExecutorID executorId, SlaveID slaveId, int status) {}
 
-  /** The framework cannot go on: it was refused, removed, or replaced by another scheduler. The driver is aborted already. */
+  /**
+   * Reports a fatal error: the framework was rejected, removed, or failed over to another scheduler. The driver has already been
+   * aborted.
+   */
   void error(SchedulerDriver driver, String message);
 }

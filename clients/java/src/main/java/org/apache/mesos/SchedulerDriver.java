@@ -15,89 +15,89 @@ import org.apache.mesos.Protos.TaskStatus;
 import org.apache.mesos.scheduler.Protos.OfferConstraints;
 
 /**
- * A scheduler's connection to the cluster. Calls may be made on any thread, also from within a callback. They return at once, with
- * the driver's status, and reach the master in their order; what came of them the scheduler is told.
+ * A scheduler's connection to the cluster. Methods may be called from any thread, including from callbacks. Calls to the master
+ * return the driver's status immediately and are sent in order; their results arrive through callbacks.
  */
 public interface SchedulerDriver {
-  /** Begins, and returns at once. */
+  /** Starts the driver without blocking. */
   Status start();
 
   /**
-   * Ends, when the calls before it have been sent: after 10 seconds at the longest. There are no more callbacks.
+   * Stops the driver after the queued calls have been sent, waiting at most 10 seconds. No further callbacks are invoked.
    *
-   * @param failover true if the framework is to stay, with its tasks, until another scheduler takes it up
+   * @param failover true to keep the framework and its tasks until another scheduler takes over
    */
   Status stop(boolean failover);
 
-  /** Ends, and removes the framework with all its tasks. */
+  /** Stops the driver and tears down the framework, which kills its tasks. */
   Status stop();
 
   /**
-   * Ends without a word to the cluster. The framework stays for its <code>failover_timeout</code>, with its tasks, and another
-   * scheduler may take it up. {@link #stop} after this removes nothing, and returns that the driver was aborted.
+   * Aborts the driver without notifying the master. The framework and its tasks remain for the <code>failover_timeout</code>, so
+   * another scheduler can take over. A later {@link #stop} removes nothing and returns DRIVER_ABORTED.
    */
   Status abort();
 
   /**
-   * Waits until the driver was stopped or aborted, and returns which; at once if it was not started. The driver's own threads keep no
-   * program running: one that does not wait ends with its last thread.
+   * Waits until the driver is stopped or aborted, and returns its status. Returns immediately if it was never started. The
+   * driver's threads are daemon threads and do not keep the JVM alive.
    */
   Status join();
 
   /** {@link #start}, then {@link #join}. */
   Status run();
 
-  /** Taken and ignored by masters: what is offered follows from shares. */
+  /** Accepted and ignored by the master, which allocates by fair share. */
   Status requestResources(Collection<Request> requests);
 
-  /** Runs tasks. The offers have to be of one agent; what is left of them counts as declined. No tasks: all of it does. */
+  /** Launches tasks on offers from one agent. Unused resources are declined; without tasks, the offers are declined entirely. */
   Status launchTasks(Collection<OfferID> offerIds, Collection<TaskInfo> tasks, Filters filters);
 
-  /** The same, with the filter that masters take by themselves. */
+  /** Launches tasks with the default filters. */
   Status launchTasks(Collection<OfferID> offerIds, Collection<TaskInfo> tasks);
 
-  /** The same with a single offer. */
+  /** Launches tasks on a single offer. */
   Status launchTasks(OfferID offerId, Collection<TaskInfo> tasks, Filters filters);
 
-  /** The same with a single offer. */
+  /** Launches tasks on a single offer with the default filters. */
   Status launchTasks(OfferID offerId, Collection<TaskInfo> tasks);
 
-  /** Ends a task. It is over when a report says so. */
+  /** Requests that a task be killed. A terminal status update confirms it. */
   Status killTask(TaskID taskId);
 
-  /** Uses offers of one agent by operations in their order: reserve, make a volume, launch. */
+  /** Accepts offers from one agent and applies the operations in order, for example reserve, create and launch. */
   Status acceptOffers(Collection<OfferID> offerIds, Collection<Offer.Operation> operations, Filters filters);
 
-  /** Gives an offer back. @param filters for how long its resources are not to be offered again */
+  /** Declines an offer. @param filters how long its resources are not offered again */
   Status declineOffer(OfferID offerId, Filters filters);
 
-  /** The same, with the filter that masters take by themselves. */
+  /** Declines an offer with the default filters. */
   Status declineOffer(OfferID offerId);
 
-  /** Asks for offers in all roles, and takes back all refusals. */
+  /** Resumes offers and clears the filters for all roles. */
   Status reviveOffers();
 
-  /** The same for some roles. */
+  /** Resumes offers and clears the filters for the given roles. */
   Status reviveOffers(Collection<String> roles);
 
-  /** Wants no offers until {@link #reviveOffers}. */
+  /** Suppresses offers until {@link #reviveOffers} is called. */
   Status suppressOffers();
 
-  /** The same for some roles. */
+  /** Suppresses offers for the given roles. */
   Status suppressOffers(Collection<String> roles);
 
-  /** For a driver that was made without implicit acknowledgements: the agent need not report this any more. */
+  /** Acknowledges an update, so that the agent stops retrying it. Requires that implicit acknowledgements are disabled. */
   Status acknowledgeStatusUpdate(TaskStatus status);
 
-  /** Sends something to an executor. It may be lost. */
+  /** Sends a message to an executor. Delivery is best effort. */
   Status sendFrameworkMessage(ExecutorID executorId, SlaveID slaveId, byte[] data);
 
-  /** Asks for the state of these tasks, or of all if there are none in the list. */
+  /** Requests the current state of these tasks, or of all tasks if the collection is empty. */
   Status reconcileTasks(Collection<TaskStatus> statuses);
 
-  /** Changes what the framework says of itself. */
+  /** Updates the FrameworkInfo and the suppressed roles. */
   Status updateFramework(FrameworkInfo frameworkInfo, Collection<String> suppressedRoles);
 
-  /** The same. @param offerConstraints agents on which offers are wanted at all */
+  /** Also updates the offer constraints. @param offerConstraints restricts the agents from which offers are made */
   Status updateFramework(FrameworkInfo frameworkInfo, Collection<String> suppressedRoles, OfferConstraints offerConstraints);
 }

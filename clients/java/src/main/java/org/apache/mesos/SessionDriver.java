@@ -3,7 +3,7 @@ package org.apache.mesos;
 import io.tepui.mesos.Session;
 import org.apache.mesos.Protos.Status;
 
-/** What the drivers for schedulers and for executors do alike: they begin, are waited for, and are given up. */
+/** The lifecycle methods shared by the scheduler and executor drivers. */
 abstract class SessionDriver {
   abstract Session session();
 

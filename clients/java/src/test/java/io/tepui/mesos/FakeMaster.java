@@ -17,22 +17,22 @@ import org.apache.mesos.Protos.MasterInfo;
 import org.apache.mesos.scheduler.Protos.Call;
 import org.apache.mesos.scheduler.Protos.Event;
 
-/** A master that says what a test tells it to, and keeps what it hears. */
+/** A fake master that sends the events that a test specifies and records the calls that it receives. */
 final class FakeMaster implements AutoCloseable {
-  /** Longer than what is kept of an answer. */
-  private static final String LONG_LINE = new String(new char[2 * Limits.ANSWER_BYTES]).replace('\0', 'x');
+  /** Longer than the part of a response body that the driver retains. */
+  private static final String LONG_LINE = new String(new char[2 * Limits.RESPONSE_BYTES]).replace('\0', 'x');
 
-  private static final String STACK = new String(new char[2 * Limits.LAST_WORDS_LINES]).replace("\0", "\tat some.Class\n");
+  private static final String STACK = new String(new char[2 * Limits.STDERR_TAIL_LINES]).replace("\0", "\tat some.Class\n");
 
-  /** Calls beside the stream, and each SUBSCRIBE that was taken. */
+  /** The accepted calls, including SUBSCRIBE. */
   final BlockingQueue<Call> heard = new LinkedBlockingQueue<>();
-  /** Of the newest request. */
+  /** The Authorization header of the latest request. */
   volatile String authorization;
-  /** Where the leader is; null if it is this one. */
+  /** The address to redirect to; null if this master is the leader. */
   volatile String leader;
-  /** With which every call is answered; 0 for the usual. */
+  /** The error status for every call; 0 accepts calls. */
   volatile int refusal;
-  /** As a machine that has lost its power: it keeps the calls that it hears, and says nothing to them. */
+  /** Records calls but never responds, like a host that lost power. */
   volatile boolean isSilent;
   private final HttpServer server;
   private volatile HttpExchange stream;
@@ -42,11 +42,11 @@ final class FakeMaster implements AutoCloseable {
     this(0);
   }
 
-  /** @param port that of one that has ended, or 0 */
+  /** @param port the port of a stopped fake master, or 0 */
   FakeMaster(int port) throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     server.setExecutor(Executors.newCachedThreadPool(Callbacks.daemons("fake-master")));
-    server.createContext("/api/v1/scheduler", this::answer);
+    server.createContext("/api/v1/scheduler", this::handle);
     server.createContext("/files/download", this::download);
     server.start();
   }
@@ -59,7 +59,7 @@ final class FakeMaster implements AutoCloseable {
     return server.getAddress().getPort();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     authorization = exchange.getRequestHeaders().getFirst("Authorization");
     Call call = Call.parseFrom(bytesOf(exchange.getRequestBody()));
     if (leader != null) {
@@ -81,7 +81,7 @@ final class FakeMaster implements AutoCloseable {
     exchange.close();
   }
 
-  /** As an agent: a long file whose last line is its own path, but for the stack of an exception. */
+  /** Serves a file as an agent would: a long line, the file's own path, and a stack trace. */
   private void download(HttpExchange exchange) throws IOException {
     byte[] text = (LONG_LINE + "\n" + exchange.getRequestURI().getQuery() + "\n" + STACK).getBytes(StandardCharsets.UTF_8);
     String range = exchange.getRequestHeaders().getFirst("Range");
@@ -108,12 +108,12 @@ final class FakeMaster implements AutoCloseable {
     stream.getResponseBody().flush();
   }
 
-  /** Ends the stream, and goes on taking requests. */
+  /** Closes the stream but keeps accepting requests. */
   void hangUp() {
     stream.close();
   }
 
-  /** Waits for it; others that come before it do not count. */
+  /** Waits for the next call of this type and skips others. */
   Call next(Call.Type type) throws InterruptedException {
     for (;;) {
       Call call = heard.poll(30, TimeUnit.SECONDS);
@@ -129,7 +129,7 @@ final class FakeMaster implements AutoCloseable {
     return all.toByteArray();
   }
 
-  /** As a master that was killed. */
+  /** Simulates a crash. */
   @Override
   public void close() {
     server.stop(0);

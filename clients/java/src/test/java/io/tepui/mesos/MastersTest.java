@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.After;
 import org.junit.Test;
 
-/** How people name their masters. */
+/** Parsing of master addresses. */
 public class MastersTest {
   @After
   public void forget() {
@@ -22,7 +22,7 @@ public class MastersTest {
   }
 
   @Test
-  public void readsOneOrMany() {
+  public void parsesOneOrSeveralAddresses() {
     assertEquals("10.0.0.1:5050", read("10.0.0.1"));
     assertEquals("a:1,b:5050,[::1]:7", read(" a:1, b ,[::1]:7,"));
     assertEquals("[fe80::1]:5050", read("fe80::1"));
@@ -30,12 +30,12 @@ public class MastersTest {
   }
 
   @Test
-  public void knowsWhenTheyWantHttps() {
+  public void detectsHttps() {
     assertTrue(Masters.read("https://m").isHttps);
   }
 
   @Test
-  public void readsThemFromAFile() throws Exception {
+  public void readsAddressesFromAFile() throws Exception {
     Path file = Files.createTempFile("masters", "");
     Files.write(file, "a,b\n".getBytes(StandardCharsets.UTF_8));
     assertEquals("a:5050,b:5050", read("file://" + file));
@@ -43,14 +43,14 @@ public class MastersTest {
   }
 
   @Test
-  public void takesTheMachinesOfAZooKeeper() {
+  public void usesTheHostsOfAZooKeeperUrl() {
     assertEquals("a:5050,b:5050", read("zk://kim:secret@a:2181,b:2181/mesos"));
     System.setProperty("tepui.master", "m1:5050,m2:5060");
     assertEquals("m1:5050,m2:5060", read("zk://a:2181/mesos"));
   }
 
   @Test
-  public void saysWhatIsWrong() {
+  public void rejectsInvalidAddresses() {
     for (String wrong : new String[] {"", " , ", "a:0", "a:port", "a b", "zk:///mesos", "file:///none"}) {
       assertThrows(wrong, IllegalArgumentException.class, () -> Masters.read(wrong));
     }

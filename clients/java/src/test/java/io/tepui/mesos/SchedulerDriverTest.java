@@ -29,12 +29,12 @@ import org.junit.After;
 import org.junit.Before;
 import org.junit.Test;
 
-/** What a scheduler hears and what a master hears, with leaders that come and go. */
+/** Tests the scheduler driver against fake masters, including failovers. */
 public class SchedulerDriverTest {
   private static final FrameworkInfo FRAMEWORK = FrameworkInfo.newBuilder().setUser("").setName("test").build();
   private static final SlaveID AGENT = SlaveID.newBuilder().setValue("agent").build();
 
-  private final ToldScheduler scheduler = new ToldScheduler();
+  private final RecordingScheduler scheduler = new RecordingScheduler();
   private FakeMaster master;
   private SchedulerDriver driver;
 
@@ -56,7 +56,7 @@ public class SchedulerDriverTest {
     assertEquals("registered framework-1", scheduler.next());
   }
 
-  /** The same master, as if it was another: it has forgotten the stream. */
+  /** Restarts the master on the same port, which drops the stream. */
   private void replaceMaster() throws Exception {
     int port = master.port();
     master.close();
@@ -67,7 +67,7 @@ public class SchedulerDriverTest {
     return OfferID.newBuilder().setValue(id).build();
   }
 
-  /** Of an agent whose files the master serves. */
+  /** Builds an offer whose agent URL points to the fake master. */
   private Event offer(String id) {
     Address at = Address.newBuilder().setIp("127.0.0.1").setPort(master.port()).build();
     Offer offer = Offer.newBuilder().setId(offerId(id)).setSlaveId(AGENT).setHostname("here")
@@ -88,7 +88,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void followsAMasterToTheLeader() throws Exception {
+  public void followsARedirectToTheLeader() throws Exception {
     try (FakeMaster follower = new FakeMaster()) {
       follower.leader = master.address();
       register(follower.address());
@@ -98,7 +98,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void acknowledgesWhatTheSchedulerHasTaken() throws Exception {
+  public void acknowledgesUpdatesImplicitly() throws Exception {
     register(master.address());
     master.say(report("a", TaskState.TASK_RUNNING, TaskStatus.Reason.REASON_EXECUTOR_TERMINATED, "one"));
     assertEquals("a TASK_RUNNING", scheduler.next());
@@ -106,7 +106,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void tellsOfANewLeaderOnlyWhatHasChanged() throws Exception {
+  public void reportsOnlyChangesAfterAFailover() throws Exception {
     register(master.address());
     master.say(offer("first"));
     master.say(offer("second"));
@@ -128,7 +128,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void keepsCallsForTheNextLeader() throws Exception {
+  public void queuesCallsUntilTheNextLeader() throws Exception {
     register(master.address());
     int port = master.port();
     master.close();
@@ -141,7 +141,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void waitsForNoAnswerOfAMasterThatIsGone() throws Exception {
+  public void retriesAPendingCallWhenTheStreamBreaks() throws Exception {
     register(master.address());
     master.isSilent = true;
     driver.killTask(TaskID.newBuilder().setValue("a").build());
@@ -153,7 +153,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void saysWhenThereIsNoMasterForLong() throws Exception {
+  public void reportsDisconnectionAfterTheTimeout() throws Exception {
     System.setProperty("tepui.disconnect.after", "0");
     register(master.address());
     int port = master.port();
@@ -166,7 +166,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void saysHowAFailedTaskEnded() throws Exception {
+  public void printsTheReasonAndStderrOfAFailedTask() throws Exception {
     ByteArrayOutputStream said = new ByteArrayOutputStream();
     PrintStream before = System.err;
     System.setErr(new PrintStream(said, true));
@@ -193,18 +193,18 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void isAbortedWhenItIsRefused() throws Exception {
-    String told = toldOfRefusal(401);
+  public void abortsWhenTheSubscriptionIsRejected() throws Exception {
+    String told = errorAfterRejection(401);
     assertTrue(told, told.startsWith("DRIVER_ABORTED") && told.contains("not like that") && told.contains("TEPUI_TOKEN"));
   }
 
   @Test
-  public void saysThatItWasGivenTheAddressOfSomethingElse() throws Exception {
-    String told = toldOfRefusal(404);
+  public void reportsAnAddressThatIsNotAMaster() throws Exception {
+    String told = errorAfterRejection(404);
     assertTrue(told, told.contains(master.address()) && told.contains("address of a master"));
   }
 
-  private String toldOfRefusal(int status) throws Exception {
+  private String errorAfterRejection(int status) throws Exception {
     master.refusal = status;
     driver = new MesosSchedulerDriver(scheduler, FRAMEWORK, master.address());
     driver.start();
@@ -212,9 +212,9 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void leavesTheFrameworkToASchedulerThatHasTakenItOver() throws Exception {
+  public void doesNotResubscribeAfterAFrameworkFailover() throws Exception {
     CountDownLatch isFree = new CountDownLatch(1);
-    ToldScheduler busy = new ToldScheduler() {
+    RecordingScheduler busy = new RecordingScheduler() {
       @Override
       public void resourceOffers(SchedulerDriver self, java.util.List<Offer> offers) {
         super.resourceOffers(self, offers);
@@ -239,7 +239,7 @@ public class SchedulerDriverTest {
     master.say(Event.newBuilder().setType(Event.Type.ERROR)
         .setError(Event.Error.newBuilder().setMessage("Framework failed over")).build());
     master.hangUp();
-    // It either subscribes again, or reads no more.
+    // Wait until the driver either resubscribes or stops reading.
     while (master.heard.isEmpty() && isReading()) Thread.sleep(10);
     isFree.countDown();
     assertEquals("DRIVER_ABORTED Framework failed over, DRIVER_ABORTED", busy.next());
@@ -251,7 +251,7 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void saysWhoCalls() throws Exception {
+  public void sendsTheCredential() throws Exception {
     Credential credential = Credential.newBuilder().setPrincipal("kim").setSecret("secret").build();
     driver = new MesosSchedulerDriver(scheduler, FRAMEWORK, master.address(), credential);
     driver.start();
@@ -260,8 +260,8 @@ public class SchedulerDriverTest {
   }
 
   @Test
-  public void isAbortedByAnExceptionOfTheScheduler() throws Exception {
-    ToldScheduler failing = new ToldScheduler() {
+  public void abortsWhenACallbackThrows() throws Exception {
+    RecordingScheduler failing = new RecordingScheduler() {
       @Override
       public void resourceOffers(SchedulerDriver self, java.util.List<Offer> offers) {
         throw new IllegalStateException("thrown by the test");

@@ -9,17 +9,17 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** An answer of HTTP/1.1: its head, and its body as it comes. */
-final class Answer extends InputStream {
+/** An HTTP/1.1 response, with a streaming body. */
+final class Response extends InputStream {
   final int status;
   private final Map<String, String> headers;
   private final InputStream in;
   private final boolean isChunked;
-  /** Bytes left of the body, or of the chunk at hand; negative for all until the end of the connection. */
+  /** Bytes left in the body or the current chunk; negative if the body ends with the connection. */
   private long left;
   private boolean isOver;
 
-  private Answer(int status, Map<String, String> headers, InputStream in) throws IOException {
+  private Response(int status, Map<String, String> headers, InputStream in) throws IOException {
     this.status = status;
     this.headers = headers;
     this.in = in;
@@ -29,36 +29,36 @@ final class Answer extends InputStream {
     isOver = !isChunked && left == 0;
   }
 
-  static Answer read(InputStream in) throws IOException {
+  static Response read(InputStream in) throws IOException {
     for (;;) {
       String[] words = line(in).split(" ", 3);
-      if (words.length < 2 || !words[0].startsWith("HTTP/1.")) throw new IOException("the answer is no HTTP");
+      if (words.length < 2 || !words[0].startsWith("HTTP/1.")) throw new IOException("the response is not HTTP");
       Map<String, String> headers = new HashMap<>();
       for (String line = line(in); !line.isEmpty(); line = line(in)) {
         int colon = line.indexOf(':');
         if (colon > 0) headers.put(line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).trim());
       }
       int status = (int) number(words[1], 10);
-      if (status >= 200) return new Answer(status, headers, in);
+      if (status >= 200) return new Response(status, headers, in);
     }
   }
 
-  /** @return null if there is none */
+  /** @return null if the header is absent */
   String header(String lowerCaseName) {
     return headers.get(lowerCaseName);
   }
 
-  /** What is left of the body, cut where it is too long for a message. */
+  /** Reads the rest of the body, truncated to a length that suits an error message. */
   String text() throws IOException {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     byte[] part = new byte[4096];
     for (int count = read(part); count >= 0; count = read(part)) {
-      if (text.size() < Limits.ANSWER_BYTES) text.write(part, 0, count);
+      if (text.size() < Limits.RESPONSE_BYTES) text.write(part, 0, count);
     }
     return new String(text.toByteArray(), StandardCharsets.UTF_8).trim();
   }
 
-  /** Whether the connection can take a further request. */
+  /** Whether the connection can be reused. */
   boolean isReadToEnd() {
     return isOver && left >= 0 && !"close".equalsIgnoreCase(header("connection"));
   }
@@ -75,7 +75,7 @@ final class Answer extends InputStream {
     if (isChunked && left == 0 && !isOver) nextChunk();
     if (isOver) return -1;
     int count = in.read(into, offset, left < 0 ? length : (int) Math.min(length, left));
-    if (count < 0 && left >= 0) throw new EOFException("the connection ended in the middle of an answer");
+    if (count < 0 && left >= 0) throw new EOFException("the connection closed in the middle of a response");
     if (count < 0) isOver = true;
     if (count > 0 && left > 0) consumed(count);
     return count;
@@ -93,7 +93,7 @@ final class Answer extends InputStream {
     if (left > 0) return;
     isOver = true;
     while (!line(in).isEmpty()) {
-      // Trailers say nothing that matters here.
+      // Trailers are ignored.
     }
   }
 
@@ -102,16 +102,16 @@ final class Answer extends InputStream {
       long number = Long.parseLong(text, radix);
       if (number >= 0) return number;
     } catch (NumberFormatException error) {
-      // Said below.
+      // Reported below.
     }
-    throw new IOException("the answer has \"" + text + "\" where a number should be");
+    throw new IOException("the response contains \"" + text + "\" where a number was expected");
   }
 
   private static String line(InputStream in) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (int each = in.read(); each != '\n'; each = in.read()) {
-      if (each < 0) throw new EOFException("the connection ended without an answer");
-      if (line.size() >= Limits.HEAD_LINE_BYTES) throw new IOException("the head of the answer is too long");
+      if (each < 0) throw new EOFException("the connection closed without a response");
+      if (line.size() >= Limits.HEAD_LINE_BYTES) throw new IOException("a response header line is too long");
       if (each != '\r') line.write(each);
     }
     return new String(line.toByteArray(), StandardCharsets.ISO_8859_1);

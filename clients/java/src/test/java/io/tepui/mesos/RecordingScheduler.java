@@ -14,14 +14,14 @@ import org.apache.mesos.Protos.TaskStatus;
 import org.apache.mesos.Scheduler;
 import org.apache.mesos.SchedulerDriver;
 
-/** Keeps what it is told, a line each. */
-class ToldScheduler implements Scheduler {
+/** A scheduler that records each callback as a line of text. */
+class RecordingScheduler implements Scheduler {
   private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
 
-  /** Waits for it. */
+  /** Waits for the next callback. */
   String next() throws InterruptedException {
     String line = told.poll(30, TimeUnit.SECONDS);
-    if (line == null) throw new AssertionError("told nothing more");
+    if (line == null) throw new AssertionError("timed out waiting for a callback");
     return line;
   }
 
