@@ -3,6 +3,7 @@ import type { Argument, Command, Option } from "commander";
 import { COMMAND_GROUPS, COMMANDS } from "../../src/cli/commands.ts";
 import { commandPath, examplesFor, formatExamples } from "../../src/cli/help/examples.ts";
 import { createProgram } from "../../src/cli/program.ts";
+import { code, fenced, page, row, table } from "./markdown.ts";
 
 /** An option that is identical in at least this many commands is described only once. */
 const SHARED_MIN = 5;
@@ -11,7 +12,7 @@ const OPTION_COLUMNS = ["Option", "Description", "Default", "Environment variabl
 export async function cliReference(): Promise<string> {
   const program = await createProgram(COMMANDS);
   const shared = sharedOptionRows(program);
-  const blocks = [
+  return page([
     "# CLI reference",
     escapeText(program.description()),
     table(
@@ -29,8 +30,7 @@ export async function cliReference(): Promise<string> {
         .filter((command) => command.helpGroup() === `${title}:`)
         .flatMap((command) => commandSection(command, shared, "###")),
     ]),
-  ];
-  return `${blocks.filter((block) => block !== "").join("\n\n")}\n`;
+  ]);
 }
 
 /** Only the most common variant of a flag is shared, so that a reference to the flag is unambiguous. */
@@ -125,22 +125,6 @@ function escapeText(text: string): string {
   return text.replace(/[<*[\\]/g, "\\$&");
 }
 
-function code(text: string): string {
-  return text === "" ? "" : `\`${text}\``;
-}
-
 function link(name: string): string {
   return `[${code(name)}](#tepui-${name})`;
-}
-
-function fenced(language: string, text: string): string {
-  return text === "" ? "" : `\`\`\`${language}\n${text}\n\`\`\``;
-}
-
-function row(cells: readonly string[]): string {
-  return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-}
-
-function table(columns: readonly string[], rows: readonly string[]): string {
-  return rows.length === 0 ? "" : [row(columns), row(columns.map(() => "---")), ...rows].join("\n");
 }

@@ -1,0 +1,97 @@
+// Documents the views under /tepui/v1/history.
+import type { Bodies } from "./bodies.ts";
+import {
+  BOOLEAN,
+  content,
+  INTEGER,
+  type OperationDoc,
+  ok,
+  type Parameters,
+  STRING,
+  TEXT,
+  typed,
+  UNSPECIFIED,
+} from "./operation.ts";
+
+const AT: Parameters = {
+  at: [STRING, "A log index, or a time such as `2026-12-21T03:12:00Z`. Default: now."],
+};
+const NOT_FOUND = {
+  404: ["The object does not exist at that time, or the log no longer reaches back to it.", TEXT],
+} as const;
+
+export const HISTORY_DOCS: Readonly<Record<string, OperationDoc>> = {
+  overview: view("Get cluster totals", "HistoryOverview"),
+  agents: list("List agents", "HistoryAgents"),
+  "agents/{id}": view("Get an agent", "HistoryAgent"),
+  frameworks: list("List frameworks", "HistoryFrameworks"),
+  "frameworks/{id}": view("Get a framework", "HistoryFramework"),
+  tasks: list("List tasks", "HistoryTasks"),
+  "tasks/{framework}/{task}": view("Get a task", "HistoryTask"),
+  roles: list("List roles", "HistoryRoles"),
+  offers: list("List outstanding offers", "HistoryOffers"),
+  services: list("List services", "HistoryServices"),
+  "services/{id}": view("Get a service", "HistoryService"),
+  jobs: list("List jobs", "HistoryJobs"),
+  "jobs/{id}": view("Get a job", "HistoryJob"),
+  waiting: view("List pending workloads", "HistoryPendingList"),
+  "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
+  maintenance: view("Get the maintenance status", "HistoryMaintenance"),
+  diagnoses: view("Diagnose a service or job", "HistoryDiagnoses", {
+    search: [STRING, "The name of the service or job."],
+  }),
+  find: view("Search for objects by name or ID", "HistorySearch", {
+    search: [STRING, "The text to search for."],
+  }),
+  span: ok("Get the first and last position of the retained log", typed("HistorySpan")),
+  events: ok("List log events", UNSPECIFIED, {
+    query: {
+      from: [STRING, "The first log index or time."],
+      to: [STRING, "The last log index or time."],
+      about: [STRING, "Selects the events that mention this ID or name."],
+      offers: [BOOLEAN, "`false` omits events about unused offers."],
+      limit: [INTEGER, "The maximum number of events."],
+    },
+  }),
+  marks: ok("List notable events for the timeline", UNSPECIFIED, {
+    query: {
+      from: [STRING, "The start time."],
+      to: [STRING, "The end time."],
+      newest: [BOOLEAN, "Returns the newest events instead of a sample of the period."],
+      limit: [INTEGER, "The maximum number of events."],
+    },
+  }),
+  why: ok("Explain a scheduling decision", UNSPECIFIED, {
+    query: {
+      ...AT,
+      subject: [STRING, "The ID or name of a framework, task, role, service or job."],
+      needs: [STRING, "The resources to check for, such as `cpus:2;mem:1024`."],
+      brief: [BOOLEAN, "Returns a summary."],
+    },
+    required: ["subject"],
+    responses: NOT_FOUND,
+  }),
+  whatif: ok("Replay history with other weights or quotas", UNSPECIFIED, {
+    query: {
+      from: [STRING, "The first log index or time. Default: one hour ago."],
+      weights: [STRING, "For example, `eng:2`."],
+      quotas: [STRING, "For example, `eng cpus:2/8` or `eng none`."],
+    },
+  }),
+  live: ok("Stream change notifications for the web UI", content("text/event-stream")),
+};
+
+function view(summary: string, body: keyof Bodies, query: Parameters = {}): OperationDoc {
+  return ok(summary, typed(body), { query: { ...AT, ...query }, responses: NOT_FOUND });
+}
+
+function list(summary: string, body: keyof Bodies): OperationDoc {
+  const doc = view(summary, body, {
+    search: [STRING, "Selects the rows that contain this text."],
+    sort: [STRING, "The field to sort by."],
+    desc: [BOOLEAN, "Sorts in descending order."],
+    offset: [INTEGER, "The number of rows to skip."],
+    limit: [INTEGER, "The page size."],
+  });
+  return { ...doc, description: "Any other query parameter filters on the field with that name." };
+}

@@ -1,0 +1,232 @@
+// Documents the master's endpoints, other than those for v1 calls.
+import { HISTORY_DOCS } from "./history-docs.ts";
+import { NODE_DOCS } from "./node-docs.ts";
+import {
+  arrayOf,
+  type Content,
+  content,
+  INTEGER,
+  json,
+  mesos,
+  type OperationDoc,
+  ok,
+  oneOf,
+  type Parameters,
+  type RouteDocs,
+  returns,
+  STRING,
+  TEXT,
+  typed,
+  UNSPECIFIED,
+} from "./operation.ts";
+
+const FROM_ANY_MASTER: Parameters = {
+  from: [oneOf("leader", "here"), "With `here`, a follower responds instead of redirecting."],
+  max_age: [INTEGER, "With `from=here`, how stale the response may be, in seconds. Default: 0."],
+};
+const FRAMEWORK_ID: Parameters = { framework_id: [STRING, "Filters by framework."] };
+const MACHINES = { body: json(arrayOf(mesos("MachineID"))) };
+
+export const MESOS_DOCS: RouteDocs = {
+  ...NODE_DOCS,
+  "GET /redirect": {
+    summary: "Redirect to the leader",
+    responses: { 307: ["`Location` names the leader."], 503: ["No leader is elected.", TEXT] },
+  },
+  "GET /help": ok("List the endpoints", content("text/html", STRING)),
+  "GET /state": list("Get all agents, frameworks and tasks"),
+  "GET /state-summary": list("Get agents and frameworks with task counts"),
+  "GET /slaves": list("List agents", { slave_id: [STRING, "Filters by agent."] }),
+  "GET /frameworks": list("List frameworks", FRAMEWORK_ID),
+  "GET /tasks": list("List tasks", {
+    ...FRAMEWORK_ID,
+    task_id: [STRING, "Filters by task."],
+    limit: [INTEGER, "The page size. A negative value means no limit."],
+    offset: [INTEGER, "The number of tasks to skip."],
+    order: [oneOf("asc", "des", "desc"), "The sort order. Default: `des`."],
+  }),
+  "GET /roles": list("List roles"),
+  "GET /weights": ok("List the weights of roles", json(arrayOf(mesos("WeightInfo")))),
+  "PUT /weights": ok("Set the weights of roles", undefined, { body: json(arrayOf(mesos("WeightInfo"))) }),
+  "GET /quota": ok("List quotas", json(mesos("QuotaStatus"))),
+  "POST /quota": ok("Set the quota of a role that has none", undefined, {
+    body: json(mesos("QuotaRequest")),
+  }),
+  "DELETE /quota": ok("Remove a role's quota", undefined, { suffix: "/{role}" }),
+  "POST /reserve": resourceOperation("Reserve resources on an agent", "resources"),
+  "POST /unreserve": resourceOperation("Release reserved resources", "resources"),
+  "POST /create-volumes": resourceOperation("Create persistent volumes", "volumes"),
+  "POST /destroy-volumes": resourceOperation("Destroy persistent volumes", "volumes"),
+  "GET /maintenance/schedule": ok("Get the maintenance schedule", json(mesos("MaintenanceSchedule"))),
+  "POST /maintenance/schedule": ok("Replace the maintenance schedule", undefined, {
+    body: json(mesos("MaintenanceSchedule")),
+  }),
+  "GET /maintenance/status": ok(
+    "List machines that are draining or down",
+    json(mesos("MaintenanceClusterStatus")),
+  ),
+  "POST /machine/down": ok("Take machines down for maintenance", undefined, MACHINES),
+  "POST /machine/up": ok("Bring machines back from maintenance", undefined, MACHINES),
+  "POST /teardown": ok("Remove a framework and kill its tasks", undefined, {
+    body: form({ frameworkId: STRING }),
+  }),
+};
+
+export const CLUSTER_DOCS: RouteDocs = {
+  "GET /tepui/v1/status": ok("Get this master's Raft status and the leader's address", typed("MasterStatus")),
+  "GET /tepui/v1/members": ok("List the Raft members and their replication progress", typed("Members")),
+  "POST /tepui/v1/members": ok(
+    "Add, promote or remove a member, or transfer leadership",
+    typed("MembershipResult"),
+    {
+      body: typed("MembershipChange"),
+      responses: { 409: ["The change was rejected. `refused` gives the reason.", UNSPECIFIED] },
+    },
+  ),
+  "GET /tepui/v1/why": ok(
+    "Explain why a framework gets no offers or a task is pending",
+    typed("WhyReports"),
+    {
+      query: {
+        subject: [STRING, "The ID or name of a framework, task or role."],
+        needs: [STRING, "The resources to check for, such as `cpus:2;mem:1024`."],
+      },
+      required: ["subject"],
+      responses: { 404: ["No such subject.", TEXT] },
+    },
+  ),
+  "GET /tepui/v1/orders": ok("List recent operator actions", typed("AuditLog")),
+  "GET /ui": ok("Get the web UI", content("text/html", STRING), { suffix: "/" }),
+};
+
+export const ACCESS_DOCS: RouteDocs = {
+  "GET /tepui/v1/whoami": ok("Get the client's principal and role", typed("Identity")),
+  "POST /tepui/v1/can-i": ok("Check a permission", typed("PermissionResult"), {
+    description: "`words` holds the arguments of `tepui can-i`.",
+    body: typed("PermissionQuery"),
+  }),
+  "POST /tepui/v1/login": ok("Exchange a principal's secret for a token", typed("NewToken")),
+  "DELETE /tepui/v1/login": ok("Revoke the token that authenticates this request"),
+  "GET /tepui/v1/sign-in": ok("Get the OpenID Connect issuer and client ID", typed("SingleSignOn"), {
+    responses: { 404: ["Single sign-on is not configured.", TEXT] },
+  }),
+  "POST /tepui/v1/tickets": ok("Create a short-lived token that only agents accept", typed("NewToken"), {
+    description: "`agent` is an agent's `host:port`. Without it, all agents accept the token.",
+    body: typed("TicketRequest"),
+    responses: { 404: ["The request is not authenticated.", TEXT] },
+  }),
+  "GET /tepui/v1/tokens": ok("List tokens", typed("TokenList")),
+  "POST /tepui/v1/tokens": ok("Create a token", typed("NewToken"), { body: typed("TokenRequest") }),
+  "DELETE /tepui/v1/tokens": ok("Revoke a token", undefined, {
+    query: { id: [STRING, "The token's ID."] },
+    required: ["id"],
+  }),
+  "GET /tepui/v1/authority": ok("Get the CA certificate in PEM format", TEXT, {
+    responses: { 404: ["This master has no CA key.", TEXT] },
+  }),
+  "GET /tepui/v1/certificates": ok("List known and revoked certificates", typed("CertificateList")),
+  "POST /tepui/v1/certificates": ok("Sign or renew an agent's certificate", TEXT, {
+    description:
+      "`request` is a PKCS #10 certificate signing request. It and the response are in PEM format.",
+    body: typed("CertificateRequest"),
+    responses: { 501: ["This master has no CA key.", TEXT] },
+  }),
+  "POST /tepui/v1/revoked-certificates": ok(
+    "Revoke certificates by PEM text, ID or name",
+    typed("RevocationResult"),
+    {
+      body: typed("RevocationRequest"),
+      responses: { 404: ["No such certificate.", TEXT] },
+    },
+  ),
+  "DELETE /tepui/v1/agent-holder": ok("Unbind an agent ID from its certificate's name", undefined, {
+    query: { agent: [STRING, "The agent's ID."] },
+    required: ["agent"],
+  }),
+};
+
+const OWNER: Parameters = { owner: [STRING, "The principal that owns the store. Default: the client's."] };
+
+export const STORE_DOCS: RouteDocs = {
+  "GET /tepui/v1/stores": [
+    ok("List stores", typed("StoreList")),
+    ok(
+      "Read or watch a store",
+      { ...typed("StoreListing"), ...content("application/x-ndjson") },
+      {
+        suffix: "/{name}",
+        query: {
+          ...OWNER,
+          prefix: [STRING, "Selects the keys with this prefix."],
+          key: [arrayOf(STRING), "Selects these keys."],
+          watch: [STRING, "If present, the response is a stream of changes, one JSON object per line."],
+          after: [INTEGER, "With `watch`, resumes after this revision."],
+        },
+      },
+    ),
+  ],
+  "POST /tepui/v1/stores": ok("Put and delete keys atomically", typed("StoreRevision"), {
+    suffix: "/{name}",
+    query: OWNER,
+    body: typed("StoreTransaction"),
+    responses: {
+      409: ["A key does not have the version in `expect`.", typed("StoreError")],
+      413: ["The change or the store is too large.", typed("StoreError")],
+    },
+  }),
+  "DELETE /tepui/v1/stores": ok("Delete a store", json({ type: "object" }), {
+    suffix: "/{name}",
+    query: OWNER,
+  }),
+};
+
+export const HISTORY_ROUTE_DOCS: RouteDocs = {
+  "GET /tepui/v1/history": Object.entries(HISTORY_DOCS).map(([view, doc]) => ({
+    ...doc,
+    suffix: `/${view}`,
+  })),
+};
+
+const PROXY = ok("Proxy a request from the web UI", content("*/*"), {
+  suffix: "/{target}",
+  description:
+    "`target` is `leader/PATH`, `agents/ID/PATH` or `services/PATH`. Only an allowlist of paths is proxied.",
+});
+
+export const INTERNAL_DOCS: RouteDocs = {
+  "GET /tepui/v1/committed": ok(
+    "Get the leader's commit index, for reads from followers",
+    typed("CommitIndex"),
+  ),
+  "GET /tepui/v1/agent": returns(101, "Upgrade to the agent protocol", undefined, {
+    responses: { 426: ["The request has no `Upgrade` header.", TEXT] },
+  }),
+  "GET /tepui/v1/pass": PROXY,
+  "POST /tepui/v1/pass": PROXY,
+  "PUT /tepui/v1/pass": PROXY,
+  "DELETE /tepui/v1/pass": PROXY,
+};
+
+function list(summary: string, query: Parameters = {}): OperationDoc {
+  return ok(summary, UNSPECIFIED, { query: { ...query, ...FROM_ANY_MASTER } });
+}
+
+function resourceOperation(summary: string, field: string): OperationDoc {
+  const resources = {
+    ...STRING,
+    contentMediaType: "application/json",
+    contentSchema: arrayOf(mesos("Resource")),
+  };
+  return returns(202, summary, undefined, {
+    body: form({ slaveId: STRING, [field]: resources }),
+    responses: { 409: ["The agent does not have the resources available.", TEXT] },
+  });
+}
+
+function form(properties: object): Content {
+  return content("application/x-www-form-urlencoded", {
+    type: "object",
+    properties,
+    required: Object.keys(properties),
+  });
+}

@@ -1,0 +1,52 @@
+// Documents the GET endpoints of agents, most of which masters serve too.
+import type { AgentPath } from "../../../src/contract/agent-calls.ts";
+import { content, INTEGER, ok, type RouteDocs, STRING, TEXT, typed, UNSPECIFIED } from "./operation.ts";
+
+const FILE = {
+  query: { path: [STRING, "The virtual path, as listed by `/files/debug`."] },
+  required: ["path"],
+  responses: { 404: ["No such file."] },
+} as const;
+
+export const NODE_DOCS = {
+  "GET /health": ok("Check health"),
+  "GET /version": ok("Get the version", typed("Version")),
+  "GET /flags": ok("Get the flags", typed("Flags")),
+  "GET /metrics": ok("Get the metrics in Prometheus format", TEXT),
+  "GET /metrics/snapshot": ok("Get the metrics under their Mesos names", typed("Numbers"), {
+    query: { timeout: [STRING, "A duration such as `5secs`. It is validated and has no effect."] },
+  }),
+  "GET /system/stats.json": ok("Get the host's load and memory", typed("Numbers")),
+  "GET /logging/toggle": ok("Get the log level, or raise it for a limited time", TEXT, {
+    query: {
+      level: [INTEGER, "The verbosity."],
+      duration: [STRING, "Required with `level`. For example, `5mins`."],
+    },
+  }),
+  "GET /files/browse": ok("List a directory", UNSPECIFIED, FILE),
+  "GET /files/read": ok("Read part of a file", typed("FileChunk"), {
+    ...FILE,
+    query: {
+      ...FILE.query,
+      offset: [INTEGER, "The first byte. The default, -1, returns the file's size as `offset`."],
+      length: [INTEGER, "The maximum number of bytes."],
+    },
+  }),
+  "GET /files/download": ok("Download a file", content("*/*"), FILE),
+  "GET /files/debug": ok("Map virtual paths to real paths", typed("Strings")),
+};
+
+export const AGENT_DOCS: RouteDocs<`GET ${AgentPath}`> = {
+  ...NODE_DOCS,
+  "GET /state": ok("Get the agent's frameworks, executors and tasks", UNSPECIFIED),
+  "GET /containers": ok("List containers with their status and resource usage", UNSPECIFIED, {
+    query: {
+      container_id: [STRING, "Filters by container."],
+      framework_id: [STRING, "Filters by framework."],
+      executor_id: [STRING, "Filters by executor."],
+    },
+  }),
+  "GET /monitor/statistics": ok("Get the resource usage of containers", UNSPECIFIED),
+  "GET /monitor/statistics.json": ok("Alias of `/monitor/statistics`", UNSPECIFIED),
+  "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
+};

@@ -1,0 +1,198 @@
+// Documents the services API, which is compatible with Marathon's.
+import {
+  arrayOf,
+  BOOLEAN,
+  type Content,
+  content,
+  json,
+  type OperationDoc,
+  ok,
+  oneOf,
+  type Parameters,
+  type RouteDocs,
+  ref,
+  returns,
+  STRING,
+  TEXT,
+  typed,
+  UNSPECIFIED,
+} from "./operation.ts";
+
+const FORCE: Parameters = { force: [BOOLEAN, "Overrides a running deployment."] };
+const WIPE: Parameters = { wipe: [BOOLEAN, "Also deletes the persistent volumes."] };
+const KILL: Parameters = {
+  ...FORCE,
+  ...WIPE,
+  scale: [BOOLEAN, "Scales down instead of replacing the tasks."],
+};
+const DELETE: Parameters = { ...FORCE, keepVolumes: [BOOLEAN, "Retains the persistent volumes."] };
+const PARTIAL: Parameters = {
+  partialUpdate: [BOOLEAN, "`false` replaces the whole definition. Default: `true`."],
+};
+const HEALTHY: Parameters = { healthy: [BOOLEAN, "Lists only the versions that became healthy."] };
+const EMBED_APPS: Parameters = {
+  embed: [
+    arrayOf(STRING),
+    "Adds `apps.tasks`, `apps.counts`, `apps.deployments`, `apps.readiness`, `apps.lastTaskFailure`, `apps.taskStats` or `apps.backends`.",
+  ],
+};
+const EMBED_GROUP: Parameters = {
+  embed: [
+    arrayOf(STRING),
+    "Selects `group.groups`, `group.apps`, `group.pods`, or app details such as `group.apps.tasks`.",
+  ],
+};
+const DEPLOYED = typed("DeploymentResult");
+const APP_UPDATES = json(arrayOf(ref("AppUpdate")));
+const LOCKED = {
+  409: ["The object exists already, or a running deployment locks it.", typed("Message")],
+} as const;
+export const INVALID = { 422: ["The body is not valid.", typed("Message")] } as const;
+
+export const SERVICES_DOCS: RouteDocs = {
+  "GET /v2/apps": ok("List apps", typed("AppList"), {
+    query: {
+      id: [STRING, "Selects the apps whose ID contains this text."],
+      cmd: [STRING, "Selects the apps whose command contains this text."],
+      label: [STRING, "A label selector, such as `tier==web`."],
+      ...EMBED_APPS,
+    },
+  }),
+  "POST /v2/apps": deploys(201, "Create an app", typed("App"), typed("App")),
+  "PUT /v2/apps": deploys(200, "Create or update several apps atomically", APP_UPDATES, DEPLOYED, PARTIAL),
+  "PATCH /v2/apps": deploys(200, "Update several apps atomically", APP_UPDATES),
+  "GET /v2/apps/{id}": ok("Get an app, or with `GROUP/*` all apps in a group", typed("AppResponse"), {
+    query: EMBED_APPS,
+  }),
+  "PUT /v2/apps/{id}": ok("Create or update an app", DEPLOYED, {
+    query: { ...FORCE, ...PARTIAL },
+    body: typed("AppUpdate"),
+    responses: { 201: ["The app was created.", DEPLOYED], ...LOCKED, ...INVALID },
+  }),
+  "PATCH /v2/apps/{id}": deploys(200, "Update an app", typed("AppUpdate")),
+  "DELETE /v2/apps/{id}": ok("Delete an app", DEPLOYED, {
+    query: { ...DELETE, force: [BOOLEAN, "Overrides a running deployment. Default: `true`."] },
+  }),
+  "POST /v2/apps/{id}/restart": ok("Start a rolling restart", DEPLOYED, { query: FORCE, responses: LOCKED }),
+  "GET /v2/apps/{id}/tasks": ok("List an app's tasks", typed("AppTaskList")),
+  "DELETE /v2/apps/{id}/tasks": ok("Kill an app's tasks", typed("KillResult"), {
+    query: { ...KILL, host: [STRING, "Kills only the tasks on this host."] },
+  }),
+  "DELETE /v2/apps/{id}/tasks/{task}": ok("Kill a task", typed("KillResult"), { query: KILL }),
+  "GET /v2/apps/{id}/versions": ok("List an app's versions", typed("VersionList"), { query: HEALTHY }),
+  "GET /v2/apps/{id}/versions/{version}": ok("Get a version of an app", typed("App")),
+
+  "HEAD /v2/pods": ok("Check that pods are supported"),
+  "GET /v2/pods": ok("List pods", json(arrayOf(ref("Pod")))),
+  "POST /v2/pods": deploys(201, "Create a pod", typed("Pod"), typed("Pod")),
+  "GET /v2/pods/::status": ok("Get the status of all pods", json(arrayOf(ref("PodStatus")))),
+  "GET /v2/pods/{id}": ok("Get a pod", typed("Pod")),
+  "PUT /v2/pods/{id}": deploys(200, "Create or replace a pod", typed("Pod"), typed("Pod")),
+  "DELETE /v2/pods/{id}": returns(202, "Delete a pod", undefined, { query: DELETE, responses: LOCKED }),
+  "GET /v2/pods/{id}::status": ok("Get a pod's status", typed("PodStatus")),
+  "GET /v2/pods/{id}::versions": ok("List a pod's versions", typed("StringList"), { query: HEALTHY }),
+  "GET /v2/pods/{id}::versions/{version}": ok("Get a version of a pod", typed("Pod")),
+  "DELETE /v2/pods/{id}::instances": ok("Kill instances of a pod", json(arrayOf(ref("PodInstance"))), {
+    query: WIPE,
+    body: typed("StringList"),
+  }),
+  "DELETE /v2/pods/{id}::instances/{instance}": ok("Kill an instance of a pod", typed("PodInstance"), {
+    query: WIPE,
+  }),
+
+  ...groupDocs("/v2/groups", "the root group"),
+  ...groupDocs("/v2/groups/{id}", "a group"),
+  "PATCH /v2/groups/{id}": ok("Change a group's own settings", undefined, {
+    body: typed("GroupUpdate"),
+    responses: INVALID,
+  }),
+
+  "GET /v2/deployments": ok("List running deployments", json(arrayOf(ref("Deployment")))),
+  "DELETE /v2/deployments/{id}": ok("Roll back or stop a deployment", DEPLOYED, {
+    query: { force: [BOOLEAN, "Stops the deployment without a rollback."] },
+    responses: { 202: ["The deployment was stopped."] },
+  }),
+  "GET /v2/queue": ok("Get the launch queue", typed("LaunchQueue"), {
+    query: { embed: [oneOf("lastUnusedOffers"), "Adds the most recently declined offers."] },
+  }),
+  "DELETE /v2/queue/{id}/delay": returns(204, "Reset a service's launch backoff"),
+  "GET /v2/tasks": ok("List the tasks of all apps", typed("AppTaskList"), {
+    query: { status: [arrayOf(oneOf("running", "staging")), "Filters by status."] },
+  }),
+  "POST /v2/tasks/delete": ok("Kill tasks by ID", typed("KillResult"), {
+    query: KILL,
+    body: typed("KillRequest"),
+  }),
+  "GET /v2/volumes": ok("List persistent volumes", typed("VolumeList")),
+  "DELETE /v2/volumes/{id}": ok("Delete the retained volumes of a service or group", typed("VolumeList")),
+  "GET /v2/secrets": ok("List secrets, without their values", typed("SecretList")),
+  "PUT /v2/secrets/{name}": ok("Set a secret", typed("SecretVersion"), {
+    body: typed("SecretValue"),
+    responses: {
+      409: ["The masters rejected the secret, for example because they have no store key.", typed("Message")],
+    },
+  }),
+  "DELETE /v2/secrets/{name}": ok("Delete a secret", typed("SecretVersion")),
+  "GET /v2/events": ok("Stream server-sent events", content("text/event-stream"), {
+    description: "The request must accept `text/event-stream`.",
+    query: { event_type: [arrayOf(STRING), "Selects these event types."] },
+  }),
+
+  "GET /": ok("Get a short usage message", TEXT),
+  "GET /ping": ok("Check that this process is alive", { ...TEXT, ...json(STRING) }),
+  "GET /v2/info": ok("Get the version and configuration", UNSPECIFIED),
+  "GET /v2/leader": ok("Get the leader's address", typed("Leader")),
+  "DELETE /v2/leader": ok("Make the leader step down", typed("Message")),
+  "GET /v2/plugins": ok("List plugins; always empty", UNSPECIFIED),
+  "GET /metrics": ok("Get the metrics in Marathon's JSON format", UNSPECIFIED),
+  "GET /metrics/prometheus": ok("Get the metrics in Prometheus format", TEXT),
+  "GET /logging": ok("Get the log level", typed("Strings")),
+  "POST /logging": ok("Set the log level", typed("LogLevel"), {
+    body: typed("LogLevel"),
+    responses: INVALID,
+  }),
+};
+
+function groupDocs(path: string, group: string): RouteDocs {
+  return {
+    [`GET ${path}`]: ok(`Get ${group}`, UNSPECIFIED, { query: EMBED_GROUP }),
+    [`POST ${path}`]: deploys(
+      201,
+      `Create ${group === "a group" ? group : "a top-level group"}`,
+      typed("GroupUpdate"),
+    ),
+    [`PUT ${path}`]: deploys(
+      200,
+      `Update, scale or roll back ${group}`,
+      typed("GroupUpdate"),
+      typed("GroupUpdateResult"),
+      {
+        dryRun: [BOOLEAN, "Returns the deployment's steps and changes nothing."],
+      },
+    ),
+    [`DELETE ${path}`]: ok(`Delete ${group} with all its services`, DEPLOYED, {
+      query: DELETE,
+      responses: LOCKED,
+    }),
+    [`GET ${path}/apps`]: ok(`List the apps in ${group} and its subgroups`, json(arrayOf(ref("AppStatus"))), {
+      query: EMBED_APPS,
+    }),
+    [`GET ${path}/versions`]: ok(`List the versions of ${group}`, typed("StringList")),
+    [`GET ${path}/versions/{version}`]: ok(`Get a version of ${group}`, UNSPECIFIED, { query: EMBED_GROUP }),
+  };
+}
+
+/** An operation that takes a definition and starts a deployment. */
+function deploys(
+  status: number,
+  summary: string,
+  body: Content,
+  response = DEPLOYED,
+  query: Parameters = {},
+): OperationDoc {
+  return returns(status, summary, response, {
+    query: { ...FORCE, ...query },
+    body,
+    responses: { ...LOCKED, ...INVALID },
+  });
+}

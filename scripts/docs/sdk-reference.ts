@@ -1,0 +1,165 @@
+// Renders the SDK reference as Markdown from the exported declarations and their doc comments.
+import { join } from "node:path";
+import ts from "typescript";
+import { code, fenced, page, row, table } from "./markdown.ts";
+import { docComment, exportsOf, isMesosMessage, ROOT } from "./program.ts";
+
+const PACKAGE_EXPORTS: Readonly<Record<string, { readonly default: string }>> = ts.readConfigFile(
+  join(ROOT, "package.json"),
+  ts.sys.readFile,
+).config.exports;
+
+export const ENTRY_POINTS = { "tepui/sdk": sourceOf("./sdk"), "tepui/simulation": sourceOf("./simulation") };
+
+const KINDS = [
+  ["Classes", ts.SymbolFlags.Class],
+  ["Functions", ts.SymbolFlags.Value],
+  ["Types", ts.SymbolFlags.Type],
+] as const;
+
+const INTRO = `The \`tepui\` package has two entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md), and
+\`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).
+A \`?\` marks an optional property. The \`readonly\` modifier is omitted.`;
+
+interface Export {
+  readonly name: string;
+  readonly symbol: ts.Symbol;
+  /** The text of the `@deprecated` tag. */
+  readonly deprecation: string | undefined;
+}
+
+export function sdkReference(program: ts.Program): string {
+  const checker = program.getTypeChecker();
+  const modules = Object.entries(ENTRY_POINTS).map(([name, file]) => ({
+    name,
+    exports: exportsOf(program, file)
+      .map((symbol) => resolveExport(checker, symbol))
+      .toSorted((a, b) => a.name.localeCompare(b.name, "en")),
+  }));
+  const deprecated = modules.flatMap(({ exports }) =>
+    exports.flatMap((each) => deprecatedRows(checker, each)),
+  );
+  return page([
+    "# SDK reference",
+    INTRO,
+    ...modules.flatMap(({ name, exports }) => moduleSection(checker, name, exports)),
+    "## Deprecated names",
+    "These names still work.",
+    table(["Name", "Replacement"], deprecated),
+  ]);
+}
+
+function sourceOf(entryPoint: string): string {
+  return join(ROOT, PACKAGE_EXPORTS[entryPoint]?.default.replace(/dist(.*)\.js$/, "src$1.ts") ?? "");
+}
+
+function resolveExport(checker: ts.TypeChecker, exported: ts.Symbol): Export {
+  const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+  return { name: exported.name, symbol, deprecation: deprecationOf(exported) ?? deprecationOf(symbol) };
+}
+
+function deprecationOf(symbol: ts.Symbol): string | undefined {
+  const tag = symbol.declarations?.map(ts.getJSDocDeprecatedTag).find((each) => each !== undefined);
+  return tag && (ts.getTextOfJSDocComment(tag.comment) ?? "");
+}
+
+function deprecatedRows(checker: ts.TypeChecker, { name, symbol, deprecation }: Export): string[] {
+  if (deprecation !== undefined) return [row([code(name), deprecation])];
+  return publicMembers(checker, symbol).flatMap((member) => {
+    const text = deprecationOf(member);
+    return text === undefined ? [] : [row([code(`${name}.${member.name}`), text])];
+  });
+}
+
+function moduleSection(checker: ts.TypeChecker, module: string, exports: readonly Export[]): string[] {
+  const current = exports.filter(({ deprecation }) => deprecation === undefined);
+  const messages = current.filter(({ symbol }) => isMesosMessage(symbol)).map(({ name }) => code(name));
+  const own = current.filter(({ symbol }) => !isMesosMessage(symbol));
+  const groups = KINDS.map((kind) => ({
+    title: kind[0],
+    items: own.filter(({ symbol }) => KINDS.find(([, flags]) => symbol.flags & flags) === kind),
+  })).filter(({ items }) => items.length > 0);
+  const link = ({ name }: Export): string => `[${code(name)}](#${name.toLowerCase()})`;
+  return [
+    `## ${module}`,
+    groups.map(({ title, items }) => `- ${title}: ${items.map(link).join(", ")}`).join("\n"),
+    messages.length === 0
+      ? ""
+      : `The Mesos v1 message types ${messages.join(", ")} are also exported. [openapi.json](openapi.json) lists their fields.`,
+    ...groups.flatMap(({ items }) => items.flatMap((item) => exportSection(checker, item))),
+  ];
+}
+
+function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): string[] {
+  const declarations = symbol.declarations ?? [];
+  const heading = [`### ${name}`, describe(checker, symbol)];
+  if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)))
+    return [...heading, fenced("ts", declarations.map(signature).join("\n"))];
+  const members = publicMembers(checker, symbol).filter((member) => deprecationOf(member) === undefined);
+  const rows = (kind: ts.SymbolFlags, cells: (member: ts.Symbol) => readonly string[]): string[] =>
+    members.filter(({ flags }) => flags & kind).map((each) => row([...cells(each), describe(checker, each)]));
+  const constructors = symbol.members?.get(ts.InternalSymbolName.Constructor)?.declarations ?? [];
+  return [
+    ...heading,
+    ...constructors.flatMap((each) => [
+      fenced("ts", signature(each).replace("constructor", `new ${name}`)),
+      tagText(ts.getJSDocTags(each)),
+    ]),
+    table(["Property", "Type", "Description"], rows(ts.SymbolFlags.PropertyOrAccessor, propertyCells)),
+    table(
+      ["Method", "Description"],
+      rows(ts.SymbolFlags.Method, ({ declarations: all = [] }) => [all.map(signature).map(inline).join(" ")]),
+    ),
+  ];
+}
+
+/** Includes inherited members, except those of built-in classes such as `Error`. */
+function publicMembers(checker: ts.TypeChecker, symbol: ts.Symbol): readonly ts.Symbol[] {
+  if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)) || isMesosMessage(symbol))
+    return [];
+  return checker
+    .getDeclaredTypeOfSymbol(symbol)
+    .getProperties()
+    .filter(({ name, declarations: [declaration] = [] }) => {
+      if (declaration === undefined || declaration.getSourceFile().isDeclarationFile) return false;
+      const hidden =
+        ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier;
+      return !hidden && !name.startsWith("#");
+    });
+}
+
+function propertyCells({ name, flags, valueDeclaration }: ts.Symbol): readonly string[] {
+  const { type } = valueDeclaration as ts.PropertySignature;
+  return [code(flags & ts.SymbolFlags.Optional ? `${name}?` : name), inline(type?.getText() ?? "")];
+}
+
+/** The source text of a declaration without its body. */
+function signature(declaration: ts.Declaration): string {
+  const { body } = declaration as ts.FunctionLikeDeclaration;
+  const text = declaration.getText();
+  return (body === undefined ? text : text.slice(0, -body.getWidth()))
+    .replace(/^(export )?(async )?/, "")
+    .replaceAll("readonly ", "")
+    .replace(/[;\s]+$/, "");
+}
+
+function inline(source: string): string {
+  const text = source.replaceAll(/\/\*\*.*?\*\/|readonly /gs, "").replaceAll(/\s+/g, " ");
+  const line = text.replaceAll("( ", "(").replaceAll(", )", ")").replace(/^\| /, "");
+  return line.includes("`") ? `\`\` ${line} \`\`` : code(line);
+}
+
+function describe(checker: ts.TypeChecker, symbol: ts.Symbol): string {
+  const tags = tagText(symbol.declarations?.flatMap(ts.getJSDocTags) ?? []);
+  return `${docComment(checker, symbol)} ${tags}`.trim();
+}
+
+function tagText(tags: readonly ts.JSDocTag[]): string {
+  const sentences = tags.map((tag) => {
+    const text = ts.getTextOfJSDocComment(tag.comment)?.replace(/\.$/, "");
+    const name = tag.tagName.text;
+    if (ts.isJSDocParameterTag(tag)) return `${code(tag.name.getText())}: ${text}.`;
+    return `${name.charAt(0).toUpperCase()}${name.slice(1)} ${text}.`;
+  });
+  return sentences.join(" ");
+}
