@@ -1,5 +1,5 @@
 // Implements the Logger port with pino: one JSON object per line, or pretty-printed on a terminal.
-import { type DestinationStream, type Logger, pino } from "pino";
+import { type DestinationStream, type Logger as PinoLogger, pino } from "pino";
 import type { Tracer } from "../kernel/ports.ts";
 import type { LogLevel } from "./log-levels.ts";
 
@@ -31,7 +31,7 @@ async function destination(options: LoggingOptions): Promise<DestinationStream> 
   return pretty({ destination: 2, sync: true, translateTime: "HH:MM:ss.l" });
 }
 
-function tracerOf(logger: Logger): LogTracer {
+function tracerOf(logger: PinoLogger): LogTracer {
   return {
     setLevel: (level) => {
       logger.level = level;
